@@ -9,6 +9,7 @@ import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -282,9 +283,14 @@ public record ClusterView(
     }
 
     /// Returns why the first silent endpoint did not respond, after a colon, or an empty string.
+    /// Hosts with a member come first, because a spare is always silent.
     public String endpointProblem() {
         return Stream.concat(
-                        hosts.stream().flatMap(at -> at.probeError().stream()),
+                        hosts.stream()
+                                .sorted(
+                                        Comparator.comparing(
+                                                at -> at.reachable() && at.dataOwner().isEmpty()))
+                                .flatMap(at -> at.probeError().stream()),
                         endpoints.stream()
                                 .filter(at -> at.answered().isEmpty())
                                 .map(EndpointView::problem))

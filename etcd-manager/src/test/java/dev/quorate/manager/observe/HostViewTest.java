@@ -11,6 +11,8 @@ import dev.quorate.manager.spec.value.Incarnation;
 import org.junit.jupiter.api.Test;
 
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 class HostViewTest {
@@ -35,6 +37,14 @@ class HostViewTest {
         assertThat(host(Optional.of(OURS), FOREIGN).hasCurrentEndpoint()).isFalse();
         assertThat(host(Optional.of(OURS.asSuperseded()), SILENT).hasCurrentEndpoint()).isFalse();
         assertThat(host(Optional.empty(), SILENT).hasCurrentEndpoint()).isFalse();
+    }
+
+    @Test
+    void outageIsExplainedByAMemberAndNotByASpare() {
+        var hosts = List.of(HostView.empty(HOST), host(Optional.of(OURS), SILENT));
+
+        assertThat(new ClusterView(Instant.EPOCH, Optional.empty(), hosts).endpointProblem())
+                .isEqualTo(": connection refused");
     }
 
     private static HostView host(Optional<DataOwner> owner, ProbeResult probe) {
