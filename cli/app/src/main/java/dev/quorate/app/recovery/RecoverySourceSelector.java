@@ -148,7 +148,7 @@ record RecoverySourceSelector(
                                 .formatted(revision));
             } else if (fromBackups) {
                 losses.add(
-                        "Writes after revision %d were not backed up and are lost."
+                        "Any writes after revision %d were not backed up and are lost."
                                 .formatted(revision));
             } else if (!complete || revision < highestRevision()) {
                 losses.add(
