@@ -274,10 +274,9 @@ final class OpenApi {
                                 .map(JsonProperty::value)
                                 .orElse(component.getName());
                 ObjectNode schema = schema(component.getGenericType());
-                JsonSerialize custom = accessor.getAnnotation(JsonSerialize.class);
-                boolean nullIfEmpty =
-                        custom != null && custom.using() == ResultJson.NullIfEmpty.class;
-                properties.set(field, nullIfEmpty ? nullable(schema) : schema);
+                // The serializers of components write null for an unknown value.
+                boolean mayBeNull = accessor.isAnnotationPresent(JsonSerialize.class);
+                properties.set(field, mayBeNull ? nullable(schema) : schema);
                 if (!accessor.isAnnotationPresent(JsonInclude.class)) {
                     required.add(field);
                 }

@@ -120,7 +120,9 @@ class ClusterStatusCommandTest {
             int failed, String verdict, int exitCode, String conditionType) throws IOException {
         disconnect(failed);
 
-        expectVerdict(verdict, exitCode, conditionType);
+        var status = expectVerdict(verdict, exitCode, conditionType);
+
+        assertThat(status.path("quorum").isNull()).isEqualTo(failed == 3);
     }
 
     @ParameterizedTest

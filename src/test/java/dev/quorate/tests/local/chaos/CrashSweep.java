@@ -283,7 +283,7 @@ final class CrashSweep {
     private boolean healed(JsonNode victim) {
         var status = status(healed);
         return status.path("health").asString().equals("healthy")
-                && status.path("quorum").path("healthy").asInt() == 3
+                && status.path("quorum").path("healthy").asInt(0) == 3
                 && !CreatedCluster.each(status, "id").contains(victim.path("id").asString())
                 && closed(healed);
     }

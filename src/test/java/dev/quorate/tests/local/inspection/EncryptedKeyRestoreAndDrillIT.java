@@ -104,6 +104,7 @@ class EncryptedKeyRestoreAndDrillIT {
 
         assertThat(drill.path("passed").asBoolean()).isTrue();
         assertThat(drill.path("keys").asLong()).isEqualTo(KEYS);
+        assertThat(drill.path("hashKv").isNull()).isTrue();
         var drills = fixture.quorate.stateRoot().resolve("drills");
         assertThat(MemberProcess.under(drills)).isEmpty();
         assertThat(drills.resolve(ArchivedCluster.NAME)).doesNotExist();

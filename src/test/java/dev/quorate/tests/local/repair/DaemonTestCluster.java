@@ -134,7 +134,7 @@ public record DaemonTestCluster(Quorate quorate, CreatedCluster cluster) {
                     if (code.equals("CRASH_LOOP") || System.nanoTime() > manualRestartAt) {
                         startAll();
                     }
-                    return status().path("quorum").path("healthy").asInt() == 3;
+                    return status().path("quorum").path("healthy").asInt(0) == 3;
                 });
         awaitHealthy();
     }
@@ -188,7 +188,7 @@ public record DaemonTestCluster(Quorate quorate, CreatedCluster cluster) {
 
     private static boolean isHealthy(JsonNode status) {
         return status.path("health").asString().equals("healthy")
-                && status.path("quorum").path("healthy").asInt() == 3;
+                && status.path("quorum").path("healthy").asInt(0) == 3;
     }
 
     public static JsonNode member(JsonNode status, Predicate<JsonNode> wanted) {

@@ -597,7 +597,7 @@ class SharedDaemonsIT {
     }
 
     private static int healthy(CreatedCluster cluster) {
-        return cluster.status().at("/quorum/healthy").asInt();
+        return cluster.status().at("/quorum/healthy").asInt(0);
     }
 
     private static void awaitLog(RunningCommand daemon, String text) {

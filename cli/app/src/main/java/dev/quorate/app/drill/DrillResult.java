@@ -26,7 +26,7 @@ public record DrillResult(
         String etcdVersion,
         int members,
         long keys,
-        long hashKv,
+        Optional<Long> hashKv,
         long storedBytes,
         Optional<DrillRecord.Kubernetes> kubernetes,
         @JsonProperty("phaseSeconds") Seconds seconds) {
@@ -53,7 +53,7 @@ public record DrillResult(
                 drill.etcdVersion(),
                 drill.members(),
                 drill.keys(),
-                drill.hashKv(),
+                Optional.of(drill.hashKv()).filter(hash -> hash != 0),
                 drill.storedBytes(),
                 drill.kubernetes(),
                 new Seconds(PhaseTimes.of(drill.phases()), drill.timing().compare()));

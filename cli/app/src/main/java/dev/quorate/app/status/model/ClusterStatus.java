@@ -8,6 +8,9 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.annotation.JsonSerialize;
 
 import java.time.Instant;
@@ -22,6 +25,7 @@ import java.util.Optional;
 /// @param lineage the lineage that a backup taken now would belong to
 /// @param conditions most severe first
 /// @param incidents the conditions, grouped by their cause
+/// @param quorum has no voters, and is `null` in JSON, if no member returned the member list
 /// @param leader the leader's member ID
 /// @param revision empty if no member responded
 /// @param confirmed whether the member list was confirmed by a linearizable read
@@ -37,7 +41,7 @@ public record ClusterStatus(
         Health health,
         List<Condition> conditions,
         List<Incident> incidents,
-        QuorumStatus quorum,
+        @JsonSerialize(using = NullIfUnknown.class) QuorumStatus quorum,
         @JsonProperty("leaderId") Optional<String> leader,
         Optional<Long> revision,
         @JsonProperty("membershipConfirmed") boolean confirmed,
@@ -52,6 +56,14 @@ public record ClusterStatus(
     /// The quorum arithmetic. `failureTolerance` is negative if quorum is lost. With a
     /// `MemberUnreachable` condition, it and `healthy` are lower bounds.
     public record QuorumStatus(int voters, int healthy, int required, int failureTolerance) {}
+
+    static final class NullIfUnknown extends ValueSerializer<QuorumStatus> {
+        @Override
+        public void serialize(
+                QuorumStatus quorum, JsonGenerator json, SerializationContext context) {
+            context.writeValue(json, quorum.voters() == 0 ? null : quorum);
+        }
+    }
 
     /// The address of the backup store, and whether new backups are encrypted.
     ///
