@@ -85,7 +85,9 @@ class EscrowIT {
         run(next, "dr recover-quorum -c dev --confirm dev --identity " + keys.identity()).expect(0);
         assertThat(run(next, "backup now -c dev").expect(0).err()).doesNotContain("warning");
         assertThat(client.etcdctl(endpoint, "get", "key")).contains("value");
-        assertThat(status(next, "dev")).contains("HEALTHY").doesNotContain("Escrow");
+        assertThat(status(next, "dev"))
+                .contains("\"health\" : \"healthy\"")
+                .doesNotContain("Escrow");
     }
 
     @Test
@@ -310,7 +312,9 @@ class EscrowIT {
         run(next, "host trust -c prod --yes --replace h1").expect(0);
         assertThat(status(next, "prod")).contains("dr recover-quorum").doesNotContain("Escrow");
         run(next, "dr recover-quorum -c prod --confirm prod").expect(0);
-        assertThat(status(next, "prod")).contains("HEALTHY").doesNotContain("Escrow");
+        assertThat(status(next, "prod"))
+                .contains("\"health\" : \"healthy\"")
+                .doesNotContain("Escrow");
     }
 
     private boolean outdated() throws Exception {
