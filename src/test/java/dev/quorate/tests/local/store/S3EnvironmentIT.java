@@ -375,16 +375,11 @@ class S3EnvironmentIT {
         var listed = run(empty, "backup list" + store).expect(3);
 
         assertThat(listed.out()).matches("CLUSTER +BACKUPS +NEWEST\ndev +1 +20.*\n");
-        assertThat(
-                        run(
-                                        empty,
-                                        listed.err()
-                                                .replaceFirst("(?s).*next: +quorate ", "")
-                                                .strip()
-                                                .replace(" --trust FINGERPRINT", ""))
-                                .expect(3)
-                                .out())
-                .contains("REVISION");
+        String withoutKit =
+                listed.err()
+                        .replaceFirst("(?s).* quorate (.*?) +# or without a kit.*", "$1")
+                        .replace(" --trust FINGERPRINT", "");
+        assertThat(run(empty, withoutKit).expect(3).out()).contains("REVISION");
     }
 
     @Test
