@@ -43,7 +43,8 @@ public final class ArchiverProgram {
     public static Process startAsDaemon(ArchiveFixture bench, List<String> more)
             throws IOException {
         var options = new ArrayList<String>();
-        options.addAll(List.of("-XX:+UseSerialGC", "-Xmx256m", "-D" + AS_DAEMON + "=true"));
+        options.addAll(List.of("-XX:+UseSerialGC", "-Xmx256m", "-XX:+ExitOnOutOfMemoryError"));
+        options.add("-D" + AS_DAEMON + "=true");
         options.addAll(more);
         return start(bench, options);
     }
@@ -57,6 +58,8 @@ public final class ArchiverProgram {
         var command = new ArrayList<String>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(options);
+        // Otherwise SLF4J picks logback, which by default logs every HTTP/2 frame.
+        command.add("-Dslf4j.provider=org.slf4j.simple.SimpleServiceProvider");
         command.addAll(
                 List.of(
                         "--enable-native-access=ALL-UNNAMED",

@@ -199,7 +199,10 @@ class GapIT {
                         .atMost(ArchiveFixture.DEADLINE.multipliedBy(3))
                         .pollInterval(Duration.ofMillis(500))
                         .failFast("the archiver exited", () -> !process.isAlive())
-                        .until(() -> newest(bench) == bench.revision());
+                        .untilAsserted(() ->
+                                assertThat(newest(bench))
+                                        .as(Files.readString(root.resolve("archiver.log")))
+                                        .isEqualTo(bench.revision()));
             } finally {
                 process.destroyForcibly();
                 assertThat(process.waitFor(20, TimeUnit.SECONDS)).isTrue();
