@@ -25,6 +25,19 @@ class MovedMemberScenariosTest {
     }
 
     @Test
+    void aMoveByACommandIsNoWarningWhileTheDaemonWatches() throws IOException {
+        Story.play(story -> {
+            story.deployment.manager.startDaemon();
+            story.deployment.pass(10);
+
+            assertThat(story.run("member replace prod-2").expect(0).toString()).contains(MOVED);
+            story.deployment.pass(10);
+
+            assertThat(story.run("cluster status").toString()).doesNotContain(MOVED);
+        });
+    }
+
+    @Test
     void aMoveByTheDaemonIsAWarningUntilTheEndpointsAreListed() throws IOException {
         Story.play(
                 new Deployment(

@@ -246,11 +246,7 @@ public final class ClusterReconciler implements ClusterMonitor {
             report(activeBackoff.get());
             return pollInterval.untilNext(false, watch.clusters());
         }
-        if (mayMoveUnannounced(target)
-                && view.membership().filter(list -> list.confirmed()).isPresent()) {
-            watch.repairing(view.voterUrls());
-        }
-        return act(target, decision, resumed);
+        return act(target, view, decision, resumed);
     }
 
     private static boolean mayMoveUnannounced(Target target) {
@@ -438,7 +434,8 @@ public final class ClusterReconciler implements ClusterMonitor {
         };
     }
 
-    private Duration act(Target target, Decision decision, Optional<Operation> resumed)
+    private Duration act(
+            Target target, ClusterView view, Decision decision, Optional<Operation> resumed)
             throws IOException, InterruptedException {
         // Installing binaries can take long, so it is done before taking the lock.
         if (target instanceof Managed managed) {
@@ -451,6 +448,11 @@ public final class ClusterReconciler implements ClusterMonitor {
         try (var lock = take(resumed)) {
             if (outdated(target.spec())) {
                 return Duration.ZERO;
+            }
+            // Only under the lock is the repair the daemon's. A command announces its own move.
+            if (mayMoveUnannounced(target)
+                    && view.membership().filter(list -> list.confirmed()).isPresent()) {
+                watch.repairing(view.voterUrls());
             }
             var request = request(decision, resumed);
             if (!backoff.hasFailed()) {
