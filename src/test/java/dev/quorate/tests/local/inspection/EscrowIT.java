@@ -285,10 +285,11 @@ class EscrowIT {
                         .replace(fleet.hosts().knownHosts().toString(), knownHosts.toString());
         var file = Fleet.file(quorate, spec);
         run(old, "host trust --yes -f " + file).expect(0);
-        var enable = "cluster apply -c prod --escrow-recipient ";
-        assertThat(run(old, "cluster create -f " + file).expect(0).err()).contains(enable);
-        assertThat(status(old, "prod")).contains("EscrowMissing", enable);
-        run(old, enable + keys.recipient(keys.recovery()) + " --yes").expect(0);
+        var advice = "cluster apply -c prod --recovery-kit prod.kit";
+        assertThat(run(old, "cluster create -f " + file).expect(0).err()).contains(advice);
+        assertThat(status(old, "prod")).contains("EscrowMissing", advice);
+        var recipient = keys.recipient(keys.recovery());
+        run(old, "cluster apply -c prod --yes --escrow-recipient " + recipient).expect(0);
         run(old, "member restart prod-1 -c prod --yes").expect(0);
         assertThat(status(old, "prod")).doesNotContain("Escrow");
         var trust = fingerprint("prod");

@@ -270,14 +270,20 @@ class MemberFaultsIT {
         fixture.cli().succeed("cluster", "pause", "trouble", "--reason", "by hand", "--yes");
         var byHand = replaceManually(before);
         DaemonTestCluster.signal(byHand.pid(), "STOP");
-        fixture.cli().succeed("cluster", "resume", "trouble", "--yes");
+        try {
+            fixture.cli().succeed("cluster", "resume", "trouble", "--yes");
 
-        fixture.awaitDecision(
-                "the daemon waits for the member",
-                decision -> decision.path("message").asString().contains("to become healthy"));
-        assertThat(fixture.awaitRefusal("NOT_SERVING").path("message").asString())
-                .contains("it is not replaced automatically");
-        DaemonTestCluster.signal(byHand.pid(), "CONT");
+            // If the daemon's view is from before the signal, it begins to correct the record, and
+            // waits within that repair.
+            var waiting = Pattern.compile("to become healthy|repair: record the member ID");
+            fixture.awaitDecision(
+                    "the daemon waits for the member",
+                    decision -> waiting.matcher(decision.path("message").asString()).find());
+            assertThat(fixture.awaitRefusal("NOT_SERVING").path("message").asString())
+                    .contains("it is not replaced automatically");
+        } finally {
+            DaemonTestCluster.signal(byHand.pid(), "CONT");
+        }
         fixture.awaitHealthy();
         var ids = CreatedCluster.each(fixture.status(), "id");
         assertThat(ids).doesNotContain(before.path("id").asString());
