@@ -150,9 +150,10 @@ class ConnectionCheckIT {
             assertThat(mixed.version()).hasToString("3.4.23");
             assertThat(mixed.members()).isEqualTo(3);
             assertThat(mixed.warnings())
-                    .singleElement()
-                    .asString()
-                    .contains("etcd 3.4.23 has a known defect", "fixed in 3.4.34");
+                    .allMatch(text -> text.startsWith("etcd 3.4.23 has a known defect"))
+                    .satisfiesExactly(
+                            text -> assertThat(text).contains("fixed in 3.4.34"),
+                            text -> assertThat(text).contains("fixed in 3.4.38"));
 
             etcd.member(2).kill();
             etcd.member(3).kill();
