@@ -75,8 +75,10 @@ class SystemdRestoreIT extends SystemdScenario {
                         "--ssh-key",
                         etcd.hosts().identityFile().toString());
 
+        // etcd lists the members by their IDs, which depend on the addresses of the hosts.
         assertThat(adopted.err())
-                .contains("Restore in place: not ready", "no host in the spec runs member h2");
+                .contains("Restore in place: not ready")
+                .containsPattern("no host in the spec runs member h[23] ");
         assertThat(quorate.run("cluster", "status", "-c", "prod").out())
                 .contains("HEALTHY", "restore in place: not ready (checked ");
         String suggested =
