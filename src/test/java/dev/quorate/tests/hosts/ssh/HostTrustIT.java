@@ -121,7 +121,7 @@ class HostTrustIT {
                         Host jump
                           HostName %s
                           User ops
-                          MemberRecordFile %s
+                          IdentityFile %s
                           UserKnownHostsFile %s
                         """
                                 .formatted(
