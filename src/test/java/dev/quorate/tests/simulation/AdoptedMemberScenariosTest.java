@@ -137,6 +137,30 @@ class AdoptedMemberScenariosTest {
     }
 
     @Test
+    void reportsNoLossWhileOnlyTheEmptiedNodeResponds() throws IOException {
+        AdoptedStory.play(
+                Installation.KUBEADM,
+                story -> {
+                    story.deployment.pass(30);
+                    story.run("backup now").expect(0);
+                    splitFirstNode(story);
+                    story.node(2).stop();
+                    story.node(3).stop();
+
+                    String before = story.run("cluster status -o json").expect(4).out();
+                    story.run("backup now");
+                    String after = story.run("cluster status -o json").expect(4).out();
+
+                    assertThat(before)
+                            .containsOnlyOnce("MinorityServing")
+                            .doesNotContain("HistoryLost");
+                    assertThat(after)
+                            .containsOnlyOnce("MinorityServing")
+                            .doesNotContain("HistoryLost");
+                });
+    }
+
+    @Test
     void doesNotJoinTheRealMembersToAnEmptyCluster() throws IOException {
         AdoptedStory.play(
                 Installation.KUBEADM,

@@ -152,9 +152,6 @@ final class IntegrityRules {
                                         .with(branch.id())
                                         .comment("only if the data here is the real cluster's"))
                         .orElse(Remedy.NONE);
-        Remedy restore =
-                Remedy.check("if the other members are gone for good, restore the backups:")
-                        .then(RestoreSuggestion.afterLoss(facts.spec()));
         var condition =
                 switch (own.map(BranchSummary::standing).orElse(Branch.Standing.ELIGIBLE)) {
                     case ELIGIBLE ->
@@ -170,24 +167,28 @@ final class IntegrityRules {
                                                 + " so restores do not use the backups from here: "
                                                     + others)
                                     .withRemedy(window.then(choose));
-                    case MINORITY ->
-                            Condition.of(
-                                            Reason.MINORITY_SERVING,
-                                            "a minority of the known members serves data that does"
-                                                + " not continue the backups, as an emptied member"
-                                                + " does; --latest still restores the earlier data:"
-                                                + " "
-                                                    + others)
-                                    .withRemedy(
-                                            Remedy.check(
-                                                            "stop etcd on the members that status"
-                                                                    + " lists, and start the other"
-                                                                    + " members")
-                                                    .then(window)
-                                                    .then(choose)
-                                                    .or(restore));
+                    case MINORITY -> minorityServing(facts, others, window.then(choose));
                 };
         return Optional.of(condition);
+    }
+
+    /// @param others what is known about the real cluster
+    /// @param keep the steps toward keeping the minority's data
+    private static Condition minorityServing(ClusterFacts facts, String others, Remedy keep) {
+        String message =
+                "a minority of the known members serves data that does not continue the backups, as"
+                        + " an emptied member does; --latest still restores the earlier data: "
+                        + others;
+        Remedy restore =
+                Remedy.check("if the other members are gone for good, restore the backups:")
+                        .then(RestoreSuggestion.afterLoss(facts.spec()));
+        return Condition.of(Reason.MINORITY_SERVING, message)
+                .withRemedy(
+                        Remedy.check(
+                                        "stop etcd on the members that status lists, and start the"
+                                                + " other members")
+                                .then(keep)
+                                .or(restore));
     }
 
     /// Reports different data only if a comparison has shown it.
@@ -242,7 +243,19 @@ final class IntegrityRules {
                 .lineage()
                 .filter(lineage -> !restoredSince(facts, lineage.since()))
                 .flatMap(lineage -> lostSinceBackup(facts, lineage.lineage()))
-                .map(backedUp -> lost(facts, backedUp, Subcommand.BACKUP_NOW));
+                .map(backedUp -> unrecordedLoss(facts, backedUp));
+    }
+
+    /// An emptied member can serve alone while the real cluster is only out of reach. Its data is
+    /// no evidence that the cluster has lost anything, so the next backup records no loss either.
+    private static Condition unrecordedLoss(ClusterFacts facts, long backedUp) {
+        ClusterView view = facts.view();
+        boolean minority = 2 * view.members().size() <= facts.history().mostVoters();
+        boolean othersSilent = view.endpoints().stream().anyMatch(at -> at.answered().isEmpty());
+        if (minority && othersSilent) {
+            return minorityServing(facts, "the backups reach revision " + backedUp, Remedy.NONE);
+        }
+        return lost(facts, backedUp, Subcommand.BACKUP_NOW);
     }
 
     /// @param keep the first step toward keeping the present data
