@@ -59,7 +59,7 @@ public abstract class InPlaceDriverContract {
     /// Starts a cluster named `prod` in the state directory.
     protected abstract void start() throws Exception;
 
-    /// Returns the version that the cluster runs, or another release of its minor version.
+    /// Returns the version of an adopted cluster, or any release of the line of a managed one.
     protected String etcdVersion() {
         return AdoptedRelease.VERSION;
     }
@@ -165,7 +165,7 @@ public abstract class InPlaceDriverContract {
             keys.put("after-backup", "discarded".getBytes(StandardCharsets.UTF_8));
             var target = open(cluster);
             if (cluster instanceof AdoptedCluster) {
-                assertThat(target.version()).hasToString(AdoptedRelease.VERSION);
+                assertThat(target.version()).hasToString(etcdVersion());
             }
             var old = cluster.record().incarnation();
             var incarnation =
