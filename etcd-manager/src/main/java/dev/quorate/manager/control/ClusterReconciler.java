@@ -613,7 +613,7 @@ public final class ClusterReconciler implements ClusterMonitor {
         }
         switch (decision) {
             case Converged(var reason) -> events.healthy(reason, now);
-            case Wait(var reason, var deadline, var idle) when idle ->
+            case Wait(var reason, var deadline, var kind) when kind == Wait.Kind.IDLE ->
                     events.waiting(reason, now, Optional.of(deadline));
             case Wait(var reason, var deadline, var _) -> events.awaiting(reason, now, deadline);
             case Refuse(var code, var hazard, var remedy, var _) ->

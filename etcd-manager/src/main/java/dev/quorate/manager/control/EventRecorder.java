@@ -73,7 +73,7 @@ final class EventRecorder {
                                     remedy,
                                     now,
                                     Optional.empty()));
-            case Wait(var reason, var deadline, var idle) when idle ->
+            case Wait(var reason, var deadline, var kind) when kind == Wait.Kind.IDLE ->
                     Optional.of(
                             status(
                                     ReconcileStatus.Kind.WAITING,

@@ -221,13 +221,14 @@ final class OperationRunner {
         var begun = clock.instant();
         var failures = 0;
         var waitingFor = "";
+        Instant unobstructedAt = Instant.MIN;
         var checked = new HashSet<PlanStep>();
         while (!turn.shouldYield()) {
             var observedAt = clock.nanos();
             var view = views.observe();
             var now = clock.instant();
             recordEndpoints(view);
-            var history = recall.with(journal.written(), now);
+            var history = recall.with(journal.written(), now).withUnobstructedAt(unobstructedAt);
             var decision = new Planner().decide(spec, view, history, now);
             Intent intent = history.open().orElseThrow().intent();
             if (fence.isPresent()) {
@@ -258,6 +259,9 @@ final class OperationRunner {
                 }
                 decision = allowed.get();
             }
+            if (!(decision instanceof Wait wait && wait.kind() == Wait.Kind.OBSTACLE)) {
+                unobstructedAt = now;
+            }
             switch (decision) {
                 case Converged(var reason) -> {
                     var voters = view.voters().stream().map(seen -> seen.member().id()).toList();
@@ -273,8 +277,8 @@ final class OperationRunner {
                     journal.end(JournalEntry.Outcome.REFUSED, "refused: " + refuse.problem(), now);
                     return new Outcome(Optional.of(decision), steps, begun);
                 }
-                case Wait(var reason, var _, var idle) -> {
-                    if (idle) {
+                case Wait(var reason, var _, var kind) -> {
+                    if (kind == Wait.Kind.IDLE) {
                         journal.end(JournalEntry.Outcome.WAITING, "waiting: " + reason, now);
                         return new Outcome(Optional.of(decision), steps, begun);
                     }

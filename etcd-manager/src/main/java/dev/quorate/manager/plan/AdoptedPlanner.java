@@ -127,8 +127,7 @@ record AdoptedPlanner(PlanContext context, ExternalSpec access) {
     private Decision withQuorum(Supplier<Decision> next) {
         Optional<Refuse> noQuorum = checks().noQuorum();
         if (noQuorum.isPresent() && context.operation().unattended()) {
-            return context.waitFor(
-                    "waiting for a leader election", PlanContext.TIMEOUT, noQuorum.get());
+            return context.waitOut("waiting for a leader election", noQuorum.get());
         }
         return noQuorum.or(checks()::minority).map(context::refuseOrWait).orElseGet(next);
     }

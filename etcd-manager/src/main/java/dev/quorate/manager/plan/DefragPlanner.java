@@ -62,9 +62,8 @@ record DefragPlanner(PlanContext context, Intent.Defragment intent) {
             return obstacle.get();
         }
         if (view.leader().isEmpty()) {
-            return context.waitFor(
+            return context.waitOut(
                     "waiting for a leader",
-                    PlanContext.TIMEOUT,
                     new Refuse(
                             ErrorCode.NO_QUORUM,
                             "cannot defragment: the members agree on no leader",

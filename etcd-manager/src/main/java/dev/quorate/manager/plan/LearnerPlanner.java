@@ -131,7 +131,7 @@ record LearnerPlanner(PlanContext context) {
                                 learner.member().label(),
                                 String.join(", ", learner.member().peerUrls())),
                 context.now().plus(timeout).minus(seen),
-                true);
+                Wait.Kind.IDLE);
     }
 
     /// Returns whether the learner may be running. A learner publishes its name only after it has

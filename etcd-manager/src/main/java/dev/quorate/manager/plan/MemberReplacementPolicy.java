@@ -94,7 +94,7 @@ record MemberReplacementPolicy(PlanContext context) {
                     "replacing %s after a grace period of %s: %s"
                             .formatted(lost.member().label(), Text.duration(grace), describe(lost)),
                     context.now().plus(grace).minus(lasting),
-                    true);
+                    Wait.Kind.IDLE);
         }
         return dailyLimitReached(lost)
                 .or(() ->

@@ -85,10 +85,9 @@ record NodeChecks(PlanContext context) {
     Optional<Decision> awaitScripts() {
         return anyNode(NodeView.Obstacles::changing)
                 .map(host ->
-                        context.waitFor(
+                        context.waitOut(
                                 "waiting for an earlier change on %s to end"
                                         .formatted(host.label()),
-                                PlanContext.TIMEOUT,
                                 new Refuse(
                                         ErrorCode.BUSY,
                                         "an earlier change is still running on " + host.label(),

@@ -69,7 +69,7 @@ record PlanContext(
     Decision refuseOrWait(Refuse obstacle) {
         return operation.done().isEmpty()
                 ? obstacle
-                : waitFor("waiting: " + obstacle.problem(), TIMEOUT, obstacle);
+                : waitOut("waiting: " + obstacle.problem(), obstacle);
     }
 
     QuorumGuard guard() {
@@ -80,6 +80,15 @@ record PlanContext(
     Decision waitFor(String what, Duration timeout, Refuse otherwise) {
         var deadline = operation.lastEffectAt().plus(timeout);
         return now.isBefore(deadline) ? new Wait(what, deadline) : otherwise.afterTimeout();
+    }
+
+    /// Waits for an obstacle to pass, then refuses. The timeout counts from the last observation
+    /// without an obstacle, because an election can also happen late in a long transfer.
+    Decision waitOut(String what, Refuse obstacle) {
+        Instant deadline = operation.unobstructedAt().plus(TIMEOUT);
+        return now.isBefore(deadline)
+                ? new Wait(what, deadline, Wait.Kind.OBSTACLE)
+                : obstacle.afterTimeout();
     }
 
     /// Like [#waitFor], for members that are starting. A rejection by one of them ends the wait.

@@ -31,10 +31,12 @@ record QuorumLossDiagnosis(PlanContext context) {
                         .count();
         var alive = voterHosts.stream().filter(QuorumLossDiagnosis::mayBeAlive).count();
         if (running >= need) {
-            return context.waitForStart(
+            Optional<Rejection> rejection = Rejection.byMajority(context.view());
+            if (context.endsWait(rejection)) {
+                return rejection.orElseThrow().refusal(context.spec());
+            }
+            return context.waitOut(
                     "waiting for quorum (%s running)".formatted(Text.count(running, "member")),
-                    PlanContext.TIMEOUT,
-                    Rejection.byMajority(context.view()),
                     unconfirmed());
         }
         return alive >= need ? unconfirmed() : lost();

@@ -263,9 +263,8 @@ record ReconcilePlanner(PlanContext context) {
         var leader = context.view().leader();
         if (leader.isEmpty()) {
             return Optional.of(
-                    context.waitFor(
+                    context.waitOut(
                             "waiting for a leader",
-                            PlanContext.TIMEOUT,
                             new Refuse(
                                     ErrorCode.NO_LEADER,
                                     "cannot transfer leadership: the cluster has no known leader",

@@ -109,7 +109,7 @@ record RestartPolicy(PlanContext context) {
                                             Text.time(maintenance.get().until()),
                                             maintenance.get().user()),
                             maintenance.get().until(),
-                            true));
+                            Wait.Kind.IDLE));
         }
         return remediation.stopped().contains(named(host)) && !host.running()
                 ? Optional.of(stopped(host))
@@ -217,7 +217,7 @@ record RestartPolicy(PlanContext context) {
                 "restarting %s after a backoff: it exited again%s"
                         .formatted(PlanContext.memberOf(host), cause(host)),
                 dueAt(host),
-                true);
+                Wait.Kind.IDLE);
     }
 
     private Refuse crashLoop(HostView host) {

@@ -208,10 +208,7 @@ record RolloutPlanner(PlanContext context, ManagedSpec spec, Intent.Rollout roll
                 return Optional.of(
                         context.operation().starts().isEmpty()
                                 ? refusal
-                                : context.waitFor(
-                                        "waiting for host " + host.name(),
-                                        PlanContext.TIMEOUT,
-                                        refusal));
+                                : context.waitOut("waiting for host " + host.name(), refusal));
             }
             // A member without its record or its data could be stopped, but not started again.
             if (!host.running()

@@ -300,6 +300,15 @@ public final class ModelSite implements AutoCloseable {
         return () -> world.network().cutManagement(host - 1, -1);
     }
 
+    /// Writes `bytes` through a host's member, in log entries of 100 kB. A learner receives 20 MB
+    /// per second.
+    public void growDatabase(int host, int id, long bytes) {
+        Member member = at(host).process().orElseThrow();
+        int entries = Math.toIntExact(bytes / 100_000);
+        var _ = world.raft().propose(member, new Change.Write(id, entries));
+        world.growDatabase(bytes);
+    }
+
     /// Raises the NOSPACE alarm for a host's member. It lasts until it is disarmed.
     public void fillDatabase(int host) {
         var member = new MemberId(served(host).memberId());

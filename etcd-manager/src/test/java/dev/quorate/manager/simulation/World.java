@@ -60,6 +60,7 @@ final class World {
     private long pids = 100;
     private int writes;
     private long linesWritten;
+    private long bytesAdded;
     private Duration clockOffset = Duration.ZERO;
     private int effects;
     private int effectsInAll;
@@ -223,7 +224,11 @@ final class World {
     }
 
     long dbBytes() {
-        return scenario.dbBytes() + linesWritten * 100;
+        return scenario.dbBytes() + bytesAdded + linesWritten * 100;
+    }
+
+    void growDatabase(long bytes) {
+        bytesAdded += bytes;
     }
 
     /// Returns the duration of a new member's initial snapshot transfer.

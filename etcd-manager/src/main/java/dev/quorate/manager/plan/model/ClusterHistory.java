@@ -59,14 +59,17 @@ public record ClusterHistory(
 
     /// Returns a copy in which the daemon runs the open operation.
     public ClusterHistory unattended() {
+        return withOpen(open.map(OpenOperation::asUnattended));
+    }
+
+    /// Returns a copy in which the open operation met no obstacle at `time`.
+    public ClusterHistory withUnobstructedAt(Instant time) {
+        return withOpen(open.map(operation -> operation.withUnobstructedAt(time)));
+    }
+
+    private ClusterHistory withOpen(Optional<OpenOperation> other) {
         return new ClusterHistory(
-                open.map(OpenOperation::asUnattended),
-                joins,
-                appliedIndexes,
-                namesUsed,
-                incarnation,
-                remediation,
-                turn);
+                other, joins, appliedIndexes, namesUsed, incarnation, remediation, turn);
     }
 
     public ClusterHistory with(RemediationState other) {
@@ -78,6 +81,8 @@ public record ClusterHistory(
     /// @param id empty if the daemon is only monitoring and has not opened an operation
     /// @param openedAt the time of the request
     /// @param lastEffectAt the end of the last step, initially `openedAt`; timeouts count from here
+    /// @param unobstructedAt the last time at which the operation was making progress, and at least
+    ///   `lastEffectAt`; the timeout for an obstacle counts from here
     /// @param starts the number of member starts in this operation, by host
     /// @param joins the number of learners added in this operation, by host
     /// @param unattended whether the daemon runs the operation, even if an operator started it
@@ -87,6 +92,7 @@ public record ClusterHistory(
             Intent intent,
             Instant openedAt,
             Instant lastEffectAt,
+            Instant unobstructedAt,
             Map<String, Integer> starts,
             Map<String, Integer> joins,
             boolean unattended,
@@ -118,6 +124,7 @@ public record ClusterHistory(
                     intent,
                     openedAt,
                     lastEffectAt,
+                    lastEffectAt,
                     starts,
                     joins,
                     intent instanceof Intent.Repair,
@@ -131,6 +138,7 @@ public record ClusterHistory(
                     intent,
                     openedAt,
                     lastEffectAt,
+                    unobstructedAt,
                     starts,
                     joins,
                     unattended,
@@ -138,7 +146,16 @@ public record ClusterHistory(
         }
 
         private OpenOperation asUnattended() {
-            return new OpenOperation(id, intent, openedAt, lastEffectAt, starts, joins, true, done);
+            return new OpenOperation(
+                    id, intent, openedAt, lastEffectAt, unobstructedAt, starts, joins, true, done);
+        }
+
+        private OpenOperation withUnobstructedAt(Instant time) {
+            if (!time.isAfter(unobstructedAt)) {
+                return this;
+            }
+            return new OpenOperation(
+                    id, intent, openedAt, lastEffectAt, time, starts, joins, unattended, done);
         }
     }
 

@@ -22,10 +22,23 @@ public sealed interface Decision {
     /// Wait and observe again.
     ///
     /// @param deadline the time at which the planner fails or takes action
-    /// @param idle true if nothing is in progress, in which case the operation ends
-    record Wait(String reason, Instant deadline, boolean idle) implements Decision {
+    record Wait(String reason, Instant deadline, Kind kind) implements Decision {
+        /// What is awaited.
+        public enum Kind {
+            /// The effect of an earlier step, such as a learner's catching up.
+            PROGRESS,
+            /// The end of a condition that can arise at any time, such as a leader election.
+            OBSTACLE,
+            /// Nothing is in progress, so the operation ends.
+            IDLE
+        }
+
         public Wait(String reason, Instant deadline) {
-            this(reason, deadline, false);
+            this(reason, deadline, Kind.PROGRESS);
+        }
+
+        public boolean idle() {
+            return kind == Kind.IDLE;
         }
     }
 
