@@ -21,7 +21,7 @@ final class DailyUsage {
     private static final double GROWTH_MAX = 1.15;
 
     /// The launcher's 256 carriers, and the pool's timer thread.
-    private static final long CARRIERS_MAX = 257;
+    private static final int CARRIERS_MAX = 257;
 
     private final Path program;
     private final long pid;
@@ -39,6 +39,7 @@ final class DailyUsage {
     }
 
     void sample() throws IOException {
+        List<String> earlierThreads = threads();
         var day = new LinkedHashMap<String, Long>();
         day.put("Memory MiB", number("awk '/^RssAnon/ {print $2}' /proc/$1/status") >> 10);
         day.put(
@@ -46,9 +47,14 @@ final class DailyUsage {
                 number("\"$2\"/runtime/bin/jcmd $1 GC.class_histogram | awk '/^Total/ {print $3}'")
                         >> 10);
         // The pool of virtual thread carriers grows whenever the CPU is scarce, up to its limit.
-        var carriers = number("cat /proc/$1/task/*/comm | grep -c ^ForkJoinPool-1-");
-        assertThat(carriers).isLessThanOrEqualTo(CARRIERS_MAX);
-        day.put("Threads", number("ls /proc/$1/task | wc -l") - carriers);
+        List<String> threads = threads();
+        List<String> carriers = threads.stream().filter(DailyUsage::isCarrier).toList();
+        // One listing can have both a retired carrier and its successor, or a new thread that still
+        // has its creator's name. Only the threads of both listings have run at the same time.
+        assertThat(carriers)
+                .filteredOn(earlierThreads::contains)
+                .hasSizeLessThanOrEqualTo(CARRIERS_MAX);
+        day.put("Threads", (long) threads.size() - carriers.size());
         day.put("Open files", number("ls /proc/$1/fd | wc -l"));
         // The members' data and its quarantine are not the daemon's. The activity ring has a fixed
         // size, but is a sparse file that fills for 31 days.
@@ -74,7 +80,20 @@ final class DailyUsage {
         days.add(day);
     }
 
+    /// Returns the daemon's threads as `/proc/PID/task/TID/comm:NAME`.
+    private List<String> threads() throws IOException {
+        return output("grep -sH '' /proc/$1/task/*/comm").lines().toList();
+    }
+
+    private static boolean isCarrier(String thread) {
+        return thread.endsWith(":ForkJoinPool-1-");
+    }
+
     private long number(String script) throws IOException {
+        return Long.parseLong(output(script).strip());
+    }
+
+    private String output(String script) throws IOException {
         var shell =
                 new ProcessBuilder(
                                 "sh",
@@ -86,7 +105,7 @@ final class DailyUsage {
                                 stateRoot.toString())
                         .start();
         try (var out = shell.inputReader()) {
-            return Long.parseLong(out.readAllAsString().strip());
+            return out.readAllAsString();
         }
     }
 
