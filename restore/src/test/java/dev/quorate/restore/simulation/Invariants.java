@@ -31,6 +31,7 @@ final class Invariants {
     private final World world;
     private final Set<Long> clusterIds = new HashSet<>();
     private final Set<LineageId> tampered = new HashSet<>();
+    private final Set<LineageId> withDeletedSnapshot = new HashSet<>();
     private final Map<ObjectKey, SimulatedProcess> creators = new HashMap<>();
     private Optional<RecoveryWindow> before = Optional.empty();
 
@@ -241,6 +242,19 @@ final class Invariants {
         if (parts.length > 3) {
             tampered.add(new LineageId(parts[2]));
         }
+    }
+
+    /// Records that an object was deleted outside the manager.
+    void deletedOutside(ObjectKey key) {
+        var parts = key.text().split("/", -1);
+        if (parts.length > 3 && parts[1].equals("snapshots")) {
+            withDeletedSnapshot.add(new LineageId(parts[2]));
+        }
+    }
+
+    /// Checks whether an object of one of a lineage's snapshots was deleted outside the manager.
+    boolean lostSnapshot(LineageId lineage) {
+        return withDeletedSnapshot.contains(lineage);
     }
 
     /// Checks whether any object of a lineage was ever damaged.

@@ -207,9 +207,11 @@ final class Manager {
                                 TransferListener.none())
                         .run(percent, VerificationLevel.STRUCTURE);
         findings.problems().forEach(problem -> world.log("verify found: %s", problem));
-        // The modeled store never loses a snapshot in a way that justifies this finding.
+        // Only a deletion outside the manager justifies this finding.
         findings.problems().stream()
                 .filter(problem -> problem.problem().contains("snapshots before"))
+                .filter(problem ->
+                        !world.invariants().lostSnapshot(problem.affected().getFirst().lineage()))
                 .findFirst()
                 .ifPresent(alarm -> {
                     throw new Violation("no-false-alarm", alarm.toString());

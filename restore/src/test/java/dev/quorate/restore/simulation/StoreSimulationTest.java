@@ -49,6 +49,13 @@ class StoreSimulationTest {
         assertNoViolations(chosen.getFirst(), chosen.getLast());
     }
 
+    /// With this seed, the only base snapshot is deleted, and verification must be free to say so.
+    @Test
+    void deletedBaseSnapshotIsNoFalseAlarm() throws Exception {
+        long seed = 563_317_316;
+        assertNoViolations(seed, seed);
+    }
+
     private static void assertNoViolations(long first, long last) throws Exception {
         var failed = new TreeMap<Long, String>();
         for (var seed = first; seed <= last; seed++) {

@@ -172,6 +172,7 @@ final class World implements Clock {
     void change(ObjectKey key, byte @Nullable [] bytes) {
         if (bytes == null) {
             bucket.delete(key, now);
+            invariants.deletedOutside(key);
         } else {
             bucket.put(key, bytes, now);
         }
