@@ -9,6 +9,7 @@ import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.tests.support.CommandRun;
 
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,9 +19,12 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Disturbs the repair of an adopted member: once at each side effect, and several times at random.
@@ -35,6 +39,8 @@ class AdoptedSimulationTest {
     private static final int EFFECTS_MIN = 22;
 
     private static final Duration DOWNTIME = Duration.ofSeconds(8);
+
+    private static final Pattern LEARNER_REMOVAL = Pattern.compile("member remove \\p{XDigit}+");
 
     /// What happens to the manager, or to the node that it repairs.
     enum Mishap {
@@ -233,13 +239,22 @@ class AdoptedSimulationTest {
                 3,
                 story -> {
                     story.run("cluster adopt --repair --yes").expect(0);
+                    Set<Mishap> mishaps = EnumSet.noneOf(Mishap.class);
                     for (int incident = 0; incident < 2; incident++) {
-                        playIncident(story, 1 + random.nextInt(3), random);
+                        playIncident(story, 1 + random.nextInt(3), random, mishaps);
                     }
                 });
     }
 
-    private static void playIncident(AdoptedStory story, int node, SplittableRandom random)
+    /// With this seed, one replacement's request for a learner arrives during the next replacement.
+    @Test
+    void operatorRemovesTheLearnerOfADelayedRequest() throws IOException {
+        repairsOneMemberAfterRandomMishaps(846_525_194);
+    }
+
+    /// @param mishaps receives the mishaps, and has those of earlier incidents
+    private static void playIncident(
+            AdoptedStory story, int node, SplittableRandom random, Set<Mishap> mishaps)
             throws IOException, InterruptedException {
         int earlier = story.owner.changes().size();
         strike(
@@ -256,6 +271,7 @@ class AdoptedSimulationTest {
         story.deployment.pass(random.nextInt(12));
         for (int attempts = 1 + random.nextInt(3); attempts > 0; attempts--) {
             Mishap mishap = pick(List.of(Mishap.values()), random);
+            mishaps.add(mishap);
             int effect = 1 + random.nextInt(EFFECTS_MIN + 8);
             if (random.nextBoolean()) {
                 disturbDaemon(story, node, mishap, effect);
@@ -270,7 +286,15 @@ class AdoptedSimulationTest {
             // The daemon may leave a repair to the operator, but must then say so.
             assertThat(story.events().lines().toList().getLast())
                     .containsPattern("member (replace|add|start)|JOIN_FAILED");
-            story.run("member replace etcd%d --yes".formatted(node)).expect(0);
+            String replace = "member replace etcd%d --yes".formatted(node);
+            CommandRun run = story.run(replace);
+            Matcher removal = LEARNER_REMOVAL.matcher(run.err());
+            // Quorate cannot tell the learner of a delayed request from somebody else's.
+            if (mishaps.contains(Mishap.REQUEST_DELAYED) && removal.find()) {
+                story.run(removal.group() + " --yes").expect(3);
+                run = story.run(replace);
+            }
+            run.expect(0);
         }
         story.awaitWhole();
         assertThat(story.owner.changes().stream().skip(earlier))
