@@ -44,6 +44,12 @@ class RecoverySimulationTest {
         assertThat(failureOf(23)).isEmpty();
     }
 
+    /// With this seed, the member that an interrupted `--from` names loses its disk.
+    @Test
+    void lossOfTheNamedSourceLeavesAWayForward() {
+        assertThat(failureOf(306_695_592)).isEmpty();
+    }
+
     /// Returns the first line of the failure, and saves its transcript.
     private static Optional<String> failureOf(long seed) {
         try (var deployment = new Deployment(seed)) {

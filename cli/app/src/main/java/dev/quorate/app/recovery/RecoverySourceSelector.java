@@ -316,9 +316,9 @@ record RecoverySourceSelector(
             return ErrorCode.NO_RECOVERY_SOURCE
                     .error(
                             "cannot recover from %s (%s)".formatted(name, found),
-                            Remedy.check(
-                                    "run the same command with a usable source, or without"
-                                            + " --from"))
+                            Subcommand.DR_RECOVER_QUORUM
+                                    .on(cluster.handle().name())
+                                    .comment("compares all sources, and asks before it uses one"))
                     .as(Failure.BAD_INPUT);
         }
         return ErrorCode.NO_RECOVERY_SOURCE
