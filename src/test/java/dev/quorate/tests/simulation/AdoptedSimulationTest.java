@@ -289,7 +289,7 @@ class AdoptedSimulationTest {
             String replace = "member replace etcd%d --yes".formatted(node);
             CommandRun run = story.run(replace);
             Matcher removal = LEARNER_REMOVAL.matcher(run.err());
-            // Quorate cannot tell the learner of a delayed request from somebody else's.
+            // Quorate cannot tell the learner of a delayed request from one that the owner added.
             if (mishaps.contains(Mishap.REQUEST_DELAYED) && removal.find()) {
                 story.run(removal.group() + " --yes").expect(3);
                 run = story.run(replace);
