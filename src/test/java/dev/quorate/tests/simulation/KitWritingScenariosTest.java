@@ -318,28 +318,109 @@ class KitWritingScenariosTest {
                 });
     }
 
+    /// Gives an adopted cluster a kit and a backup, and loses its manager.
+    ///
+    /// @return the kit as it was saved on the first day
+    private static Path loseManager(AdoptedStory story) throws Exception {
+        Path kit = kit(story.deployment);
+        story.run("cluster take-over").expect(0);
+        story.run("cluster apply --recovery-kit " + kit).expect(0);
+        story.run("backup now").expect(0);
+        story.manager.loseState();
+        return Files.copy(kit, kit.resolveSibling("saved.kit"));
+    }
+
     @Test
-    void adoptionWithTheKitTakesOverOnlyIfTheStateLacksItsKey() throws IOException {
+    void adoptionWithTheKitKeepsTheSigningKeySoThatTheSavedKitStaysValid() throws IOException {
         AdoptedStory.play(
                 Installation.SYSTEMD,
                 story -> {
+                    Path saved = loseManager(story);
+                    String adopt = "cluster adopt --recovery-kit " + kit(story.deployment);
+                    story.run(adopt + " --dry-run").expect(0);
+                    story.run(adopt + " --yes --no-input").expectRefusal(7, "--confirm prod");
+                    assertThat(story.deployment.home().resolve("clusters/prod")).doesNotExist();
+
+                    assertThat(story.run(adopt + " --confirm prod").expect(0).err())
+                            .contains("Takeover   from any other manager", "is unchanged")
+                            .doesNotContain("Endorse", "outdated", "warning");
+
+                    assertThat(fingerprint(story.deployment))
+                            .isEqualTo(RecoveryKit.read(saved).fingerprint());
+                    assertThat(kit(story.deployment)).hasSameTextualContentAs(saved);
+                    assertThat(state(story.deployment).claims().recorded().claim().number())
+                            .as("the claim after two takeovers")
+                            .isEqualTo(2);
+                    assertThat(story.run(adopt).expect(0).err()).doesNotContain("Takeover");
+                    for (String command :
+                            List.of(
+                                    "restore plan --latest",
+                                    "cluster adopt",
+                                    "dr recover-manager")) {
+                        story.manager.loseState();
+                        story.run(command + " --recovery-kit " + saved).expect(0);
+                    }
+                });
+    }
+
+    @Test
+    void adoptionWithTheKitReplacesARegistrationWithAnotherKey() throws IOException {
+        AdoptedStory.play(
+                Installation.SYSTEMD,
+                story -> {
+                    Path saved = loseManager(story);
+                    story.adopt(story.manager, Installation.SYSTEMD, 3);
+
+                    story.run("cluster adopt --confirm prod --recovery-kit " + saved).expect(0);
+
+                    assertThat(fingerprint(story.deployment))
+                            .isEqualTo(RecoveryKit.read(kit(story.deployment)).fingerprint());
+                });
+    }
+
+    @Test
+    void adoptionWithoutAnEscrowChangesNothingAndPrintsTheCommandWithTrust() throws IOException {
+        AdoptedStory.play(
+                Installation.SYSTEMD,
+                story -> {
+                    Path saved = loseManager(story);
                     Path kit = kit(story.deployment);
+                    String first = RecoveryKit.read(saved).fingerprint();
+                    Files.delete(story.deployment.store().resolve("prod/escrow.age"));
                     String adopt = "cluster adopt --recovery-kit " + kit;
-                    story.run("cluster take-over").expect(0);
-                    story.run("cluster apply --recovery-kit " + kit).expect(0);
-                    String first = fingerprint(story.deployment);
-                    List<String> secrets = secrets(kit);
-                    assertThat(story.run(adopt).expect(0).err()).doesNotContain("Endorse");
-                    assertThat(fingerprint(story.deployment)).isEqualTo(first);
-                    story.manager.loseState();
 
-                    assertThat(story.run(adopt).expect(0).err())
+                    story.run(adopt + " --confirm prod")
+                            .expectRefusal(
+                                    5, "there is no escrow", adopt + " -c prod --trust " + first);
+
+                    assertThat(kit).hasSameTextualContentAs(saved);
+                    assertThat(story.deployment.home().resolve("clusters/prod")).doesNotExist();
+                    assertThat(story.run(adopt + " --trust " + first).expect(0).err())
                             .contains("Endorse", "Earlier copies of the kit are outdated");
-
-                    assertThat(secrets(kit)).isEqualTo(secrets);
+                    assertThat(secrets(kit)).isEqualTo(secrets(saved));
                     assertThat(RecoveryKit.read(kit).fingerprint())
                             .isEqualTo(fingerprint(story.deployment))
                             .isNotEqualTo(first);
+                });
+    }
+
+    @Test
+    void adoptionWithTheKitAfterALeakReplacesTheSigningKey() throws IOException {
+        AdoptedStory.play(
+                Installation.SYSTEMD,
+                story -> {
+                    Path saved = loseManager(story);
+                    Path kit = kit(story.deployment);
+                    String endpoint = "https://192.0.2.1:" + story.deployment.endpoint(1).port();
+
+                    story.run(
+                                    "cluster adopt --leaked-since now-1s --endpoints %s --recovery-kit %s"
+                                            .formatted(endpoint, kit))
+                            .expect(0);
+
+                    assertThat(RecoveryKit.read(kit).fingerprint())
+                            .isEqualTo(fingerprint(story.deployment))
+                            .isNotEqualTo(RecoveryKit.read(saved).fingerprint());
                 });
     }
 }

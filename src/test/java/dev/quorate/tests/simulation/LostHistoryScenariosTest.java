@@ -158,7 +158,7 @@ class LostHistoryScenariosTest {
                     reinstall(story);
                     if (takeover) {
                         Directories.delete(story.deployment.home());
-                        story.run("cluster adopt --yes --recovery-kit " + kit).expect(3);
+                        story.run("cluster adopt --confirm prod --recovery-kit " + kit).expect(3);
                     }
                     backUp(story, 3);
 
@@ -231,7 +231,8 @@ class LostHistoryScenariosTest {
                     story.passUntil(() -> revision(story) > 2 * end);
 
                     CommandRun adopted =
-                            story.run("cluster adopt --yes --recovery-kit " + kit).expect(3);
+                            story.run("cluster adopt --confirm prod --recovery-kit " + kit)
+                                    .expect(3);
 
                     assertThat(text(adopted))
                             .contains(

@@ -10,6 +10,7 @@ import dev.quorate.app.adoption.Baseline;
 import dev.quorate.app.adoption.RepairOptIn;
 import dev.quorate.app.kit.KitUpdate;
 import dev.quorate.app.kit.RecoveryKits;
+import dev.quorate.app.takeover.ManagerRecovery;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.cli.command.EndorsementView;
 import dev.quorate.cli.command.FirstBackupView;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,7 +65,8 @@ record AdoptionFlow(
                                 found.revision()));
         terminal.note("Backups    " + found.store() + (found.encrypted() ? ", encrypted" : ""));
         kit.announce(baseline.recipients(), terminal);
-        if (plan.endorsement().isPresent()) {
+        plan.recovery().ifPresent(this::printTakeover);
+        if (plan.endorsement().isPresent() || plan.recovery().isPresent()) {
             // These keys may come from the store, so the operator must see them whole.
             spec.backup().recipients().forEach(key -> terminal.note("Recipient  " + key));
         }
@@ -75,6 +78,9 @@ record AdoptionFlow(
                         EndorsementView.print(
                                 terminal, objects, baseline.trust().leakedSince(), spec));
         printChanges(plan);
+        plan.recovery()
+                .ifPresent(recovery ->
+                        ClusterTakeOverCommand.printWarnings(terminal, recovery.takeover()));
         found.warnings().forEach(terminal::wrappedWarning);
         if (change.dryRun) {
             terminal.warnOfWeakening(spec.name(), plan.weakenings());
@@ -96,7 +102,7 @@ record AdoptionFlow(
                         .apply(
                                 plan,
                                 kit,
-                                change.lockTimeout(),
+                                change.timeouts(),
                                 caller.confirming(confirmed),
                                 terminal);
         var view = new FirstBackupView(services, terminal, spec.name(), adopted.first(), kit);
@@ -114,14 +120,29 @@ record AdoptionFlow(
             AdoptionPlanner.Plan plan, @Nullable String given, Terminal.Prompt otherwise)
             throws IOException {
         String name = plan.spec().name();
-        if (!plan.abandonsCluster()) {
+        var consequences = new ArrayList<String>();
+        plan.recovery()
+                .ifPresent(recovery ->
+                        consequences.add(ClusterTakeOverCommand.consequence(recovery.takeover())));
+        if (plan.abandonsCluster()) {
+            consequences.add("To back up both clusters, adopt the new one under another name.");
+        }
+        if (consequences.isEmpty()) {
             return terminal.confirmSettings(change, given, name, plan.weakenings(), otherwise);
         }
-        String alternative = "To back up both clusters, adopt the new one under another name.";
         return terminal.confirmWeakening(
                 name,
                 plan.weakenings(),
-                () -> terminal.confirmByName(change, given, name, alternative));
+                () -> terminal.confirmByName(change, given, name, String.join("\n", consequences)));
+    }
+
+    private void printTakeover(ManagerRecovery.Candidate recovery) {
+        terminal.note(
+                "Takeover   from any other manager, with the signing key in the escrow of "
+                        + Text.time(recovery.escrow().signed().writtenAt()));
+        terminal.note(
+                "Escrow     encrypted for "
+                        + String.join(", ", recovery.takeover().escrowRecipients()));
     }
 
     private void printChanges(AdoptionPlanner.Plan plan) throws IOException {

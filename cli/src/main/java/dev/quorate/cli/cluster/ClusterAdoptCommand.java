@@ -15,6 +15,7 @@ import dev.quorate.app.adoption.RegistrationService;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.host.HostTrust;
 import dev.quorate.app.kit.KitUpdate;
+import dev.quorate.app.kit.RecoveryKit;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.KitWriterOption;
 import dev.quorate.cli.host.HostKeyPrompt;
@@ -63,8 +64,9 @@ import java.util.stream.Stream;
                 + " only by command or with --repair.",
             "--ssh finds the endpoints and certificates on the nodes, and records the nodes as"
                     + " hosts. The name has up to 57 lowercase letters, digits and hyphens.",
-            "If the store has backups from a manager that was lost, their --recovery-kit, or"
-                    + " --trust with their fingerprint, continues them under a new signing key.",
+            "If the store has backups from a manager that was lost, their --recovery-kit takes them"
+                    + " over with the signing key from the escrow. --trust with their fingerprint"
+                    + " continues them under a new signing key instead.",
             "With -f and --signing-key, the command registers the cluster of `daemon run --spec` on"
                 + " another machine, only to restore it, even while etcd is down. That machine"
                 + " prunes nothing and changes no settings. --deployment does the same for the Helm"
@@ -124,8 +126,8 @@ public final class ClusterAdoptCommand extends ChangeCommand {
             names = "--confirm",
             paramLabel = "NAME",
             description =
-                    "Cluster name, to confirm settings that weaken protection, or endpoints of"
-                            + " another etcd cluster.")
+                    "Cluster name, to confirm a takeover with a kit, settings that weaken"
+                            + " protection, or endpoints of another etcd cluster.")
     private @Nullable String confirm;
 
     @Mixin private ConnectionOptions connection;
@@ -282,28 +284,12 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         } catch (IllegalArgumentException malformed) {
             throw usageError(String.valueOf(malformed.getMessage()));
         }
-        KitUpdate kit = kitOption.forAdoption(services().kits(), name);
-        Optional<StoreAddress> address = store.incompleteAddressForWriting(spec.commandLine());
-        if (address.isEmpty()) {
-            address = kit.store();
-        }
-        List<String> fingerprints =
-                Stream.concat(trust.fingerprints().stream(), kit.trusted().stream()).toList();
-
         Optional<Instant> leakedSince =
                 leak.since(spec.commandLine(), services().clock().instant());
-        if (leakedSince.isPresent() && fingerprints.isEmpty()) {
-            throw usageError("--leaked-since requires --trust, the fingerprint of the leaked key");
-        }
+        var given = new AdoptionPlanner.Trust(trust.fingerprints(), leakedSince);
+        KitUpdate kit = kitOption.forAdoption(services().kits(), name, given.replacesKey());
         var escrowKeys = escrow.recipients(spec.commandLine());
-        var service = services().adoptionPlanner();
-        var trusted = new AdoptionPlanner.Trust(fingerprints, leakedSince);
-        Baseline baseline =
-                service.baseline(
-                        name,
-                        address.map(StoreChoice::of).orElse(StoreChoice.CONFIGURED),
-                        trusted,
-                        terminal());
+        Baseline baseline = baseline(name, kit, given);
         if (baseline.store().isEmpty() && !trust.fingerprints().isEmpty()) {
             throw usageError("--trust requires --store, the location of the existing backups");
         }
@@ -338,10 +324,36 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                     Remedy.repeat()
                             .with("--trust", "FINGERPRINT")
                             .comment("continues them under a new signing key");
-            throw refused.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER && fingerprints.isEmpty()
+            throw refused.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER
+                            && baseline.trust().fingerprints().isEmpty()
                     ? refused.withRemedy(refused.remedy().then(takeover))
                     : refused;
         }
+    }
+
+    /// Finds the settings in force. The kit of another manager supplies the store. It stands for
+    /// `--trust` only if the operator has asked for a new signing key.
+    private Baseline baseline(String name, KitUpdate update, AdoptionPlanner.Trust given)
+            throws IOException, InterruptedException {
+        AdoptionPlanner planner = services().adoptionPlanner();
+        Optional<StoreAddress> address = store.incompleteAddressForWriting(spec.commandLine());
+        if (update.ofAnotherManager().isEmpty()) {
+            if (given.leakedSince().isPresent() && given.fingerprints().isEmpty()) {
+                throw usageError(
+                        "--leaked-since requires --trust, the fingerprint of the leaked key");
+            }
+            StoreChoice choice = address.map(StoreChoice::of).orElse(StoreChoice.CONFIGURED);
+            return planner.baseline(name, choice, given, terminal());
+        }
+
+        RecoveryKit kit = update.ofAnotherManager().get();
+        StoreAddress location =
+                address.isPresent() ? address.get() : services().kitReader().store(kit);
+        if (!given.replacesKey()) {
+            return planner.baselineOf(kit, location, terminal());
+        }
+        return planner.baseline(
+                name, StoreChoice.of(location), given.and(kit.fingerprint()), terminal());
     }
 
     /// Runs the discovery, and asks about unknown host keys if someone can compare them. A script

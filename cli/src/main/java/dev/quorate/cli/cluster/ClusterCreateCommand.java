@@ -219,7 +219,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
     }
 
     private int adopt(AdoptedSpec read, Path specFile) throws IOException, InterruptedException {
-        kit = kitOption.forAdoption(services().kits(), read.name());
+        kit = kitOption.forAdoption(services().kits(), read.name(), /* replacesKey= */ false);
         kit.requireOwn();
         AdoptedSpec wanted = kit.protect(read);
         Baseline baseline = services().adoptionPlanner().baselineOf(wanted, specFile, terminal());

@@ -119,6 +119,11 @@ public final class ClusterTakeOverCommand extends ChangeCommand {
                                                                 false)
                                                         .toString())));
         plan.excluded().ifPresent(excluded -> excluded.lines().forEach(terminal::note));
+        printWarnings(terminal, plan);
+    }
+
+    /// Shows what the operator must check before confirming a takeover.
+    static void printWarnings(Terminal terminal, TakeoverPlan plan) {
         if (plan.inputs().outdated() && !plan.changes().isEmpty()) {
             terminal.remark(
                     "if no operator has made these changes, the signing key has leaked; cancel, and"

@@ -27,7 +27,8 @@ public final class KitWriterOption {
         return file == null ? KitUpdate.NONE : kits.forCluster(file, name);
     }
 
-    public KitUpdate forAdoption(RecoveryKits kits, String name) throws IOException {
-        return file == null ? KitUpdate.NONE : kits.forAdoption(file, name);
+    public KitUpdate forAdoption(RecoveryKits kits, String name, boolean replacesKey)
+            throws IOException {
+        return file == null ? KitUpdate.NONE : kits.forAdoption(file, name, replacesKey);
     }
 }

@@ -188,7 +188,8 @@ class SecondAdoptionIT {
 
             assertThat(kit).hasContent(before);
             assertThat(elsewhere.run((adopt + " --confirm prod").split(" ")).err())
-                    .contains("prod.kit updated");
+                    .contains("prod.kit is unchanged");
+            assertThat(kit).hasContent(before);
         }
     }
 

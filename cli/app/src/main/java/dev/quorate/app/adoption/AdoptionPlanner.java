@@ -11,8 +11,10 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClaimService;
 import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.app.backup.StoreChoice;
+import dev.quorate.app.kit.RecoveryKit;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.app.takeover.InheritedBackups;
+import dev.quorate.app.takeover.ManagerRecovery;
 import dev.quorate.app.takeover.ManagerTakeover;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.ScratchDirectory;
@@ -42,6 +44,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /// Checks an adoption, and registers nothing. [AdoptionService] applies the plan.
 ///
@@ -49,22 +52,26 @@ import java.util.function.UnaryOperator;
 ///    changes in them what was given or discovered.
 /// 2. Require that the name belongs to no managed cluster, and has no unfinished restore.
 /// 3. Connect to etcd with temporary copies of the credentials, and check the access.
-/// 4. Without a trusted key, refuse a store that has backups of this name from another manager.
+/// 4. With the kit of another manager's backups, plan the [KitTakeover]. Without a kit or a trusted
+///    key, refuse a store that has such backups.
 public final class AdoptionPlanner {
     private final Clusters clusters;
     private final ExistingBackups existing;
     private final ClaimService claims;
     private final EtcdChecks etcdChecks;
+    private final KitTakeover.Recoveries recoveries;
 
     public AdoptionPlanner(
             Clusters clusters,
             ExistingBackups existing,
             ClaimService claims,
-            EtcdChecks etcdChecks) {
+            EtcdChecks etcdChecks,
+            KitTakeover.Recoveries recoveries) {
         this.clusters = clusters;
         this.existing = existing;
         this.claims = claims;
         this.etcdChecks = etcdChecks;
+        this.recoveries = recoveries;
     }
 
     /// The facts that the checks found about a cluster.
@@ -94,6 +101,20 @@ public final class AdoptionPlanner {
             return fingerprints.isEmpty();
         }
 
+        /// Returns whether the operator has asked for a new signing key. A kit alone never does.
+        public boolean replacesKey() {
+            return !fingerprints.isEmpty() || leakedSince.isPresent();
+        }
+
+        /// Adds the fingerprint of a kit.
+        public Trust and(String fingerprint) {
+            return new Trust(
+                    Stream.concat(fingerprints.stream(), Stream.of(fingerprint))
+                            .distinct()
+                            .toList(),
+                    leakedSince);
+        }
+
         /// Returns the request for a takeover. An adoption has no override.
         ManagerTakeover.Request request() {
             return new ManagerTakeover.Request(Optional.empty(), leakedSince);
@@ -105,13 +126,15 @@ public final class AdoptionPlanner {
     /// @param secrets the credentials to save in the state directory, by file
     /// @param abandonsCluster whether the backups are of another etcd cluster, which may still be
     ///   running and would no longer be backed up. The operator must confirm this by name.
+    /// @param recovery the plan of the [KitTakeover], which the operator must also confirm by name
     public record Plan(
             Summary summary,
             Baseline baseline,
             AdoptedSpec spec,
             Map<Path, String> secrets,
             List<SpecDiff.Change> weakenings,
-            boolean abandonsCluster) {
+            boolean abandonsCluster,
+            Optional<ManagerRecovery.Candidate> recovery) {
         /// Returns what the new key of a takeover would endorse.
         public Optional<EndorsementScan.Summary> endorsement() {
             return baseline.takeover().map(InheritedBackups::endorsement);
@@ -119,9 +142,7 @@ public final class AdoptionPlanner {
 
         /// Returns whether the spec of a registered cluster changes, under the same signing key.
         public boolean updates() {
-            return baseline.active()
-                    && baseline.takeover().isEmpty()
-                    && !summary.changes().isEmpty();
+            return baseline.active() && !baseline.takesOver() && !summary.changes().isEmpty();
         }
 
         @Override
@@ -148,11 +169,18 @@ public final class AdoptionPlanner {
         boolean active = registry.adoptedSpec(name).isPresent();
         Optional<StoreAddress> store = stored.flatMap(spec -> spec.backup().store());
         if (choice instanceof StoreChoice.Given(var given)) {
-            store = Optional.of(Stores.updating(store.orElse(given), given));
+            store = Optional.of(updatedStore(name, given));
         }
         if (store.isEmpty()) {
             return new Baseline(
-                    name, stored, active, Optional.empty(), store, trust, Optional.empty());
+                    name,
+                    stored,
+                    active,
+                    Optional.empty(),
+                    store,
+                    trust,
+                    Optional.empty(),
+                    Optional.empty());
         }
         Optional<InheritedBackups> takeover = Optional.empty();
         if (!trust.isEmpty()) {
@@ -166,7 +194,38 @@ public final class AdoptionPlanner {
         if (earlier.isPresent()) {
             store = Optional.of(store.get().writingAs(earlier.get()));
         }
-        return new Baseline(name, stored, active, signed, store, trust, takeover);
+        return new Baseline(name, stored, active, signed, store, trust, takeover, Optional.empty());
+    }
+
+    /// Like [#baseline], for a kit whose signing key this state lacks. The settings come from the
+    /// escrow and the store.
+    ///
+    /// @param given the store on the command line, or else the kit's
+    public Baseline baselineOf(RecoveryKit kit, StoreAddress given, ProgressListener progress)
+            throws IOException {
+        String name = kit.cluster();
+        StoreAddress store = updatedStore(name, given);
+        KitTakeover takeover;
+        try (var _ = progress.task("Reading the escrow in the backup store")) {
+            takeover = KitTakeover.read(recoveries, store, kit);
+        }
+        ClusterSpec signed = takeover.escrowed().spec();
+        return new Baseline(
+                name,
+                clusters.registry().lastAdoptedSpec(name),
+                clusters.registry().adoptedSpec(name).isPresent(),
+                Optional.of(signed),
+                Optional.of(signed.backup().store().map(store::writingAs).orElse(store)),
+                Trust.NONE,
+                Optional.empty(),
+                Optional.of(takeover));
+    }
+
+    /// Completes a given store with the settings of the one in this state.
+    private StoreAddress updatedStore(String name, StoreAddress given) throws IOException {
+        Optional<StoreAddress> stored =
+                clusters.registry().lastAdoptedSpec(name).flatMap(spec -> spec.backup().store());
+        return Stores.updating(stored.orElse(given), given);
     }
 
     /// Like [#baseline], for a complete spec from a file.
@@ -221,9 +280,16 @@ public final class AdoptionPlanner {
                                     etcdChecks.keyspace(
                                             staged, etcdChecks.connection(staged), scratch));
         }
-        if (trust.isEmpty()) {
+        Optional<ManagerRecovery.Candidate> recovery = Optional.empty();
+        if (baseline.kitTakeover().isPresent()) {
+            try (var _ = progress.task("Comparing the escrow with the store and the nodes")) {
+                recovery = Optional.of(baseline.kitTakeover().get().plan(recoveries, spec));
+            }
+        } else if (trust.isEmpty()) {
             existing.check(spec, trust, progress);
         }
+        var weakenings = new ArrayList<>(weakenings(RepairOptIn.before(registry, spec), baseline));
+        recovery.ifPresent(found -> weakenings.addAll(found.takeover().weakenings()));
         List<String> warnings = warnings(spec, etcd, baseline);
 
         Optional<ClusterId> other = otherClusterId(baseline, etcd);
@@ -231,7 +297,7 @@ public final class AdoptionPlanner {
         // The owner has re-created a cluster that is still at the same endpoints.
         boolean recreated =
                 baseline.active()
-                        && takeover.isEmpty()
+                        && !baseline.takesOver()
                         && spec.access()
                                 .endpoints()
                                 .equals(baseline.connection().orElseThrow().endpoints());
@@ -241,8 +307,9 @@ public final class AdoptionPlanner {
                         baseline,
                         spec,
                         secrets,
-                        weakenings(RepairOptIn.before(registry, spec), baseline),
-                        other.isPresent() && !recreated);
+                        SpecDiff.oncePerField(weakenings),
+                        other.isPresent() && !recreated,
+                        recovery);
         if (plan.updates()) {
             try (Cluster cluster = clusters.open(spec.name())) {
                 claims.requireCurrent(cluster, progress);
@@ -269,7 +336,7 @@ public final class AdoptionPlanner {
             found.addAll(SpecDiff.newReaders(baseline.stored().get(), baseline.signed().get()));
         }
         baseline.takeover().ifPresent(earlier -> found.addAll(earlier.signed().weakenings(spec)));
-        return SpecDiff.oncePerField(found);
+        return found;
     }
 
     /// Returns whether a connection leads to another etcd cluster than the one in the backups. If
@@ -300,8 +367,8 @@ public final class AdoptionPlanner {
     }
 
     private Optional<ClusterId> backedUpClusterId(Baseline baseline) throws IOException {
-        if (baseline.takeover().isPresent()) {
-            return baseline.takeover().get().lineage().map(LineageManifest::clusterId);
+        if (baseline.takesOver()) {
+            return baseline.inheritedLineage().map(LineageManifest::clusterId);
         }
         if (baseline.stored().isEmpty()) {
             return Optional.empty();
@@ -338,7 +405,7 @@ public final class AdoptionPlanner {
                             + String.join(", ", spec.backup().recipients()));
         }
         SettingsGate gate = clusters.managerState().clusterDirectory(spec.name()).settings();
-        if (takeover.isEmpty() && baseline.stored().isPresent() && gate.onlyRestores()) {
+        if (!baseline.takesOver() && baseline.stored().isPresent() && gate.onlyRestores()) {
             warnings.add(
                     "this machine only restores the cluster, so its settings reach neither the"
                             + " manager nor the store; to manage it from here, run: "

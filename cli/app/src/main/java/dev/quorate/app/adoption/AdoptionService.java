@@ -15,9 +15,11 @@ import dev.quorate.app.adoption.AdoptionPlanner.Trust;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.cluster.FirstBackup;
 import dev.quorate.app.cluster.StoreAdmission;
+import dev.quorate.app.cluster.Timeouts;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.kit.KitUpdate;
 import dev.quorate.app.takeover.InheritedBackups;
+import dev.quorate.app.takeover.ManagerRecovery;
 import dev.quorate.app.takeover.ManagerTakeover;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.history.HistoryLedger;
@@ -43,13 +45,15 @@ import java.util.List;
 import java.util.Optional;
 
 /// Registers a running cluster for monitoring and backups, or updates its registration. It never
-/// writes to etcd. If the store has backups from another manager, and the operator trusts their
-/// signing key, the adoption is a [ManagerTakeover]: it continues those backups under a new key.
+/// writes to etcd. If the store has backups from another manager, the adoption is a takeover. With
+/// their recovery kit alone, it keeps their signing key: a [ManagerRecovery] registers the cluster
+/// and claims it, in place of steps 2 and 3. With `--trust` or after a leak, a [ManagerTakeover]
+/// continues them under a new key.
 ///
 /// [#apply] takes a plan from [AdoptionPlanner]:
 ///
 /// 1. Check the store again, and try each store ([StoreAdmission]).
-/// 2. For a takeover, store the list of the objects that the new key endorses. Then forget any
+/// 2. For a new key, store the list of the objects that the new key endorses. Then forget any
 ///    registration of this name, because its key does not own the store. That deletes its copied
 ///    credentials, which the next step saves again.
 /// 3. Register the cluster: save its signing key, credentials, spec and record. **This is the point
@@ -64,6 +68,7 @@ public final class AdoptionService {
     private final Clusters clusters;
     private final ExistingBackups existing;
     private final ManagerTakeover takeovers;
+    private final KitTakeover.Recoveries recoveries;
     private final ForgetService forgetting;
     private final AdoptedSpecService specs;
     private final ClusterBinaries binaries;
@@ -75,6 +80,7 @@ public final class AdoptionService {
             Clusters clusters,
             ExistingBackups existing,
             ManagerTakeover takeovers,
+            KitTakeover.Recoveries recoveries,
             ForgetService forgetting,
             AdoptedSpecService specs,
             ClusterBinaries binaries,
@@ -85,6 +91,7 @@ public final class AdoptionService {
 
         this.existing = existing;
         this.takeovers = takeovers;
+        this.recoveries = recoveries;
         this.forgetting = forgetting;
         this.specs = specs;
         this.binaries = binaries;
@@ -98,35 +105,30 @@ public final class AdoptionService {
 
     /// Registers the cluster, then takes and verifies a backup. Repeating it is harmless, and a
     /// running daemon picks up a changed spec.
-    ///
-    /// @param lockTimeout how long an update waits for another command
     public Adopted apply(
-            Plan plan,
-            KitUpdate kit,
-            Duration lockTimeout,
-            Caller caller,
-            ProgressListener progress)
+            Plan plan, KitUpdate kit, Timeouts timeouts, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
         return kit.around(
-                plan.spec(), progress, () -> adopt(plan, kit, lockTimeout, caller, progress));
+                plan.spec(), progress, () -> adopt(plan, kit, timeouts, caller, progress));
     }
 
     private Adopted adopt(
-            Plan plan,
-            KitUpdate kit,
-            Duration lockTimeout,
-            Caller caller,
-            ProgressListener progress)
+            Plan plan, KitUpdate kit, Timeouts timeouts, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
         AdoptedSpec spec = plan.spec();
         Trust trust = plan.baseline().trust();
-        Optional<InheritedBackups> takeover = existing.check(spec, trust, progress);
+        Duration lockTimeout = timeouts.lock();
+        // A recovery checks the store again itself.
+        Optional<InheritedBackups> takeover =
+                plan.recovery().isPresent()
+                        ? Optional.empty()
+                        : existing.check(spec, trust, progress);
         admission(progress).require(Optional.empty(), spec, /* dryRun= */ false);
         // The point of no return.
         try (Cluster cluster =
                 takeover.isPresent()
                         ? saveTakeover(plan, takeover.get(), lockTimeout, caller, progress)
-                        : saveRegistration(plan, lockTimeout, caller)) {
+                        : saveWithSameKey(plan, timeouts, caller, progress)) {
             cluster.state()
                     .append(
                             ClusterEvent.of(
@@ -134,13 +136,15 @@ public final class AdoptionService {
                                     "adopt",
                                     "cluster adopt " + spec.name(),
                                     caller.user()));
-            if (takeover.isEmpty() && plan.baseline().signed().isPresent()) {
+            if (!plan.baseline().takesOver() && plan.baseline().signed().isPresent()) {
                 inheritNewerSettings(cluster);
             }
             if (takeover.isPresent()) {
                 announceSigningKey(cluster, progress);
             }
-            Optional<LineageManifest> lineage = takeover.flatMap(InheritedBackups::lineage);
+            Optional<LineageManifest> lineage =
+                    takeover.flatMap(InheritedBackups::lineage)
+                            .or(plan.baseline()::inheritedLineage);
             if (lineage.isPresent()) {
                 HistoryLedger.of(cluster).takeOver(lineage.get());
             }
@@ -180,6 +184,25 @@ public final class AdoptionService {
                 plan.spec(),
                 key -> saveWithNewKey(plan, takeover, key, lockTimeout, caller),
                 progress);
+    }
+
+    private Cluster saveWithSameKey(
+            Plan plan, Timeouts timeouts, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        if (plan.recovery().isEmpty()) {
+            return saveRegistration(plan, timeouts.lock(), caller);
+        }
+        String name = plan.spec().name();
+        requireSameSpec(plan.baseline());
+        // The spec may name the saved credentials of a registration that the recovery replaces.
+        var secrets =
+                new HashMap<>(clusters.managerState().clusterDirectory(name).readCredentials());
+        secrets.putAll(plan.secrets());
+        KitTakeover takeover = plan.baseline().kitTakeover().orElseThrow();
+        recoveries
+                .of(takeover.store(), takeover.kit())
+                .applyAdoption(plan.recovery().get(), secrets, timeouts, caller, progress);
+        return clusters.open(name);
     }
 
     private Cluster saveRegistration(Plan plan, Duration lockTimeout, Caller caller)

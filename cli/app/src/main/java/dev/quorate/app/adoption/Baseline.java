@@ -2,6 +2,7 @@ package dev.quorate.app.adoption;
 
 import dev.quorate.app.adoption.AdoptionPlanner.Trust;
 import dev.quorate.app.takeover.InheritedBackups;
+import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -28,6 +29,8 @@ import java.util.Optional;
 /// @param active whether the cluster is registered and not forgotten
 /// @param signed the repository's spec, if this state lacks it
 /// @param store the store to use; empty for one in the state directory
+/// @param takeover the backups to continue under a new signing key
+/// @param kitTakeover the backups to continue with the signing key from their escrow
 public record Baseline(
         String name,
         Optional<ClusterSpec> stored,
@@ -35,7 +38,21 @@ public record Baseline(
         Optional<ClusterSpec> signed,
         Optional<StoreAddress> store,
         Trust trust,
-        Optional<InheritedBackups> takeover) {
+        Optional<InheritedBackups> takeover,
+        Optional<KitTakeover> kitTakeover) {
+
+    /// Returns whether the adoption continues the backups of another manager.
+    boolean takesOver() {
+        return takeover.isPresent() || kitTakeover.isPresent();
+    }
+
+    /// Returns the newest lineage of the other manager.
+    Optional<LineageManifest> inheritedLineage() {
+        if (kitTakeover.isPresent()) {
+            return kitTakeover.get().escrowed().lineage();
+        }
+        return takeover.flatMap(InheritedBackups::lineage);
+    }
 
     /// Returns the connection settings to start from, if there are any.
     public Optional<ExternalSpec> connection() {

@@ -175,7 +175,8 @@ public final class ExistingBackups {
                         .comment("the existing backups");
         return Remedy.check(
                         "use another cluster name or store prefix, or continue these backups with"
-                                + " cluster adopt and the fingerprint of their signing key")
+                            + " cluster adopt and their recovery kit, or the fingerprint of their"
+                            + " signing key")
                 .then(list);
     }
 

@@ -40,14 +40,35 @@ final class KitFile implements KitUpdate {
     /// Whether the earlier kit has a signing key that this state lacks.
     private final boolean foreign;
 
+    private final Purpose purpose;
+
+    /// The kit that recovers the cluster as the command leaves it.
     private Optional<RecoveryKit> written = Optional.empty();
 
+    /// Whether the file was left as it is, because it is current.
+    private boolean kept;
+
+    /// Why a command was given the kit.
+    enum Purpose {
+        /// To write it.
+        WRITE,
+        /// To adopt a cluster and keep its signing key. A current kit is only read, because it may
+        /// be the operator's saved copy.
+        ADOPT
+    }
+
     /// @param ownKeys the signing keys with which an existing kit is one of this cluster
-    KitFile(Clusters clusters, Path file, String cluster, List<VerifyingKey> ownKeys)
+    KitFile(
+            Clusters clusters,
+            Path file,
+            String cluster,
+            List<VerifyingKey> ownKeys,
+            Purpose purpose)
             throws IOException {
         this.clusters = clusters;
         this.file = file;
         this.cluster = cluster;
+        this.purpose = purpose;
         this.earlier = existing();
         this.keys = earlier.map(RecoveryKit::keys).orElseGet(RecoveryKit.Keys::generate);
         List<String> own = ownKeys.stream().map(VerifyingKey::fingerprint).toList();
@@ -55,6 +76,9 @@ final class KitFile implements KitUpdate {
                 earlier.filter(kit -> kit.isComplete() && !own.contains(kit.fingerprint()))
                         .isPresent();
 
+        if (!isOnlyRead() && !Files.isWritable(directory())) {
+            throw unwritable("permission denied in " + directory());
+        }
         requireOutside(clusters.stateRoot(), "the state directory");
     }
 
@@ -70,10 +94,20 @@ final class KitFile implements KitUpdate {
         if (!Files.isDirectory(directory())) {
             throw unwritable("the directory %s does not exist".formatted(directory()));
         }
-        if (!Files.isWritable(directory())) {
-            throw unwritable("permission denied in " + directory());
-        }
         return kit;
+    }
+
+    /// Returns whether the command needs no write access, unless it outdates the kit.
+    private boolean isOnlyRead() {
+        return purpose == Purpose.ADOPT && earlier.filter(RecoveryKit::isComplete).isPresent();
+    }
+
+    /// Returns whether the earlier kit recovers the next backup of the cluster in this state.
+    boolean isCurrent() throws IOException {
+        var reader = new KitReader(clusters);
+        return earlier.isPresent()
+                && reader.hasKeyOf(earlier.get())
+                && reader.whyOutdated(earlier.get()).isEmpty();
     }
 
     boolean exists() {
@@ -141,13 +175,8 @@ final class KitFile implements KitUpdate {
     }
 
     @Override
-    public List<String> trusted() {
-        return foreign ? List.of(earlier.orElseThrow().fingerprint()) : List.of();
-    }
-
-    @Override
-    public Optional<StoreAddress> store() {
-        return foreign ? earlier.map(RecoveryKit::store) : Optional.empty();
+    public Optional<RecoveryKit> ofAnotherManager() {
+        return foreign ? earlier : Optional.empty();
     }
 
     @Override
@@ -157,8 +186,10 @@ final class KitFile implements KitUpdate {
         if (store.directory().isPresent()) {
             requireOutside(store.directory().get(), "the backup store");
         }
-        // An earlier kit is written too, so that a read-only file stops the command now.
-        write(earlier.isPresent() ? earlier.get() : kit("", store), desired);
+        if (!isOnlyRead()) {
+            // An earlier kit is written too, so that a read-only file stops the command now.
+            write(earlier.isPresent() ? earlier.get() : kit("", store), desired);
+        }
         T result;
         try {
             result = change.run();
@@ -194,11 +225,13 @@ final class KitFile implements KitUpdate {
         }
         ClusterSpec spec = manager.spec(state.get());
         VerifyingKey key = state.get().openPki().signer().verifyingKey();
-        boolean continued =
-                key.andPredecessors().stream()
-                        .map(VerifyingKey::fingerprint)
-                        .anyMatch(trusted()::contains);
-        if (!protect(spec).equals(spec) || (foreign && !continued)) {
+        if (!protect(spec).equals(spec)
+                || (foreign && !new KitReader(clusters).hasKeyOf(earlier.orElseThrow()))) {
+            return;
+        }
+        kept = isOnlyRead() && isCurrent();
+        if (kept) {
+            KitRecord.file(state.get()).write(KitRecord.of(earlier.orElseThrow()));
             return;
         }
         RecoveryKit kit = kit(key.fingerprint(), Stores.complete(manager.storeOf(spec)));
@@ -207,7 +240,7 @@ final class KitFile implements KitUpdate {
         } catch (OperatorException unwritten) {
             throw unwritten
                     .withUnchanged(
-                            "The cluster's settings are stored, but the kit lacks its signing key.")
+                            "The cluster's settings are stored, but the kit was not updated.")
                     .withRemedy(
                             RecoveryKits.issue(cluster, file.toString())
                                     .comment("once the file is writable"));
@@ -280,6 +313,11 @@ final class KitFile implements KitUpdate {
 
     @Override
     public void report(NoticeListener notices) {
+        if (kept) {
+            notices.note(
+                    "Recovery kit %s is unchanged. It gives full control of the cluster: move it off this machine."
+                            .formatted(file));
+        }
         if (written.isEmpty()) {
             return;
         }

@@ -2,7 +2,6 @@ package dev.quorate.app.kit;
 
 import dev.quorate.NoticeListener;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.IOException;
 import java.util.List;
@@ -27,19 +26,13 @@ public interface KitUpdate {
         return spec;
     }
 
-    /// Returns the kit's fingerprint if this state lacks that key. The kit then stands for
-    /// `--trust`.
-    default List<String> trusted() {
-        return List.of();
+    /// Returns the kit if this state lacks its signing key. An adoption is then a takeover.
+    default Optional<RecoveryKit> ofAnotherManager() {
+        return Optional.empty();
     }
 
     /// Fails if this state lacks the kit's key, for a command that takes nothing over.
     default void requireOwn() {}
-
-    /// Returns the kit's store if this state lacks its key. The kit then stands for `--store`.
-    default Optional<StoreAddress> store() throws IOException {
-        return Optional.empty();
-    }
 
     /// Runs a change. Before it, the identities are synced to the kit, because the change may
     /// encrypt for them. After it, even after a failure, the kit gets the signing key and the store

@@ -66,23 +66,33 @@ public final class RecoveryKits {
         if (exists) {
             requireManager(name);
         }
-        var kit = new KitFile(clusters, file, name, exists ? keysOf(state.get()) : List.of());
+        var kit =
+                new KitFile(
+                        clusters,
+                        file,
+                        name,
+                        exists ? keysOf(state.get()) : List.of(),
+                        KitFile.Purpose.WRITE);
         kit.requireOwn();
         return kit;
     }
 
     /// Plans the kit of an adoption. A kit with another signing key makes the adoption a takeover
     /// of that key's backups.
-    public KitUpdate forAdoption(Path file, String name) throws IOException {
-        boolean keepsKey = clusters.registry().adoptedBefore(name).isPresent();
-        if (clusters.registry().adoptedSpec(name).isPresent()) {
+    ///
+    /// @param replacesKey whether that takeover creates a new signing key
+    public KitUpdate forAdoption(Path file, String name, boolean replacesKey) throws IOException {
+        List<VerifyingKey> ownKeys = List.of();
+        if (clusters.registry().adoptedBefore(name).isPresent()) {
+            ownKeys = keysOf(clusters.managerState().clusterDirectory(name));
+        }
+        KitFile.Purpose purpose = replacesKey ? KitFile.Purpose.WRITE : KitFile.Purpose.ADOPT;
+        var kit = new KitFile(clusters, file, name, ownKeys, purpose);
+        if (clusters.registry().adoptedSpec(name).isPresent()
+                && (replacesKey || !kit.isCurrent())) {
             requireOwnSettings(name);
         }
-        return new KitFile(
-                clusters,
-                file,
-                name,
-                keepsKey ? keysOf(clusters.managerState().clusterDirectory(name)) : List.of());
+        return kit;
     }
 
     /// Plans the update of a kit for which the cluster already encrypts, by a command that changes
@@ -136,7 +146,9 @@ public final class RecoveryKits {
             throws IOException {
         boolean hasKey = Files.exists(keyFile, LinkOption.NOFOLLOW_LINKS);
         SigningKey key = hasKey ? SigningKey.loadGiven(keyFile) : SigningKey.create();
-        var update = new KitFile(clusters, file, name, List.of(key.verifyingKey()));
+        var update =
+                new KitFile(
+                        clusters, file, name, List.of(key.verifyingKey()), KitFile.Purpose.WRITE);
         update.requireOwn();
         if (!hasKey) {
             key.save(keyFile);

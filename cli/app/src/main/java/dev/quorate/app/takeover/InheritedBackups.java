@@ -78,28 +78,40 @@ public record InheritedBackups(
         Optional<ClusterSpec> spec = storedSpec(repository, successor.key().verifyingKey(), reader);
         spec.flatMap(found -> found.backup().secondary()).ifPresent(successor::scanSecondary);
         VerifyingKey next = successor.key().verifyingKey();
-        var lineages = repository.lineages(next);
-        lineages.unread().requireNone("cannot continue the backups");
+        Optional<LineageManifest> lineage = newestLineage(repository, next);
         if (storedSpec(repository, earlier, reader)
                 .filter(old ->
                         old instanceof ManagedSpec managed && !managed.backup().escrow().isEmpty())
                 .isPresent()) {
-            throw refused(
-                    ErrorCode.NOT_APPLICABLE,
-                    "the backups belong to a managed cluster, and adopting it would overwrite the"
-                            + " escrow of its CA keys",
-                    Remedy.check(
-                            "recover its manager with dr recover-manager, or use another store"
-                                    + " prefix"));
+            throw ofManagedCluster();
         }
         return new InheritedBackups(
                 earlier,
                 successor,
-                lineages.manifests().stream().max(Comparator.comparing(LineageManifest::openedAt)),
+                lineage,
                 spec,
                 isEncrypted(repository, next) || isEncrypted(repository, earlier),
                 repository.claims(next, "").settings(),
                 state);
+    }
+
+    /// @throws OperatorException if the store does not return every lineage
+    static Optional<LineageManifest> newestLineage(BackupRepository repository, VerifyingKey key)
+            throws IOException {
+        var lineages = repository.lineages(key);
+        lineages.unread().requireNone("cannot continue the backups");
+        return lineages.manifests().stream().max(Comparator.comparing(LineageManifest::openedAt));
+    }
+
+    /// Returns the refusal to adopt the backups of a managed cluster that has an escrow.
+    public static OperatorException ofManagedCluster() {
+        return refused(
+                ErrorCode.NOT_APPLICABLE,
+                "the backups belong to a managed cluster, and adopting it would overwrite the"
+                        + " escrow of its CA keys",
+                Remedy.check(
+                        "recover its manager with dr recover-manager, or use another store"
+                                + " prefix"));
     }
 
     /// Returns what the new key would endorse.

@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
+import dev.quorate.Text;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
@@ -15,6 +16,7 @@ import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.app.status.StatusService;
 import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.app.status.model.Condition;
+import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.ControlPlaneFiles;
@@ -31,6 +33,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.host.Hosts;
 import dev.quorate.manager.host.ssh.HostKey;
+import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.host.ssh.SshHost;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -54,6 +57,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -82,6 +86,10 @@ import java.util.function.Function;
 /// 7. Claim the store and the hosts. Align a managed cluster's spec with the size and version of
 ///    the running cluster. Other differences become warnings.
 /// 8. Remove the mark. Until then, the same command continues an interrupted recovery.
+///
+/// An adoption with a recovery kit is such a recovery with its own spec, because etcd may run on
+/// other nodes now. It reads the settings ([#read]), and changes the connection in them. It then
+/// takes steps 1 to 5 and claims the store and the hosts ([#planAdoption], [#applyAdoption]).
 public final class ManagerRecovery {
     /// Marks a state that this service has not completed, so that a rerun may continue it.
     private static final String INCOMPLETE = "recovering";
@@ -170,6 +178,31 @@ public final class ManagerRecovery {
             List<String> warnings,
             Optional<ClusterStatus> status) {}
 
+    /// What the store has of a cluster, according to the key in its escrow.
+    ///
+    /// @param spec the newest signed spec
+    /// @param lineage the newest lineage, which continues if etcd still has the same history
+    public record Escrowed(
+            ClusterRecord record, ClusterSpec spec, Optional<LineageManifest> lineage) {}
+
+    /// An authenticated escrow, and the store's evidence about the cluster's managers.
+    ///
+    /// @param state this machine's state, read before the store
+    /// @param escrowed the spec in the escrow
+    /// @param newest the newest signed spec
+    private record Source(
+            StateVersion state,
+            BackupRepository repository,
+            Escrow.Opened escrow,
+            VerifyingKey signer,
+            ClusterSpec escrowed,
+            ClusterSpec newest,
+            TakeoverEvidence evidence) {
+        EscrowArchive archive() {
+            return escrow.signed().archive();
+        }
+    }
+
     /// Downloads and authenticates the escrows. Writes nothing.
     ///
     /// @param name null for every cluster in the store
@@ -205,6 +238,54 @@ public final class ManagerRecovery {
         return plan;
     }
 
+    /// Returns the settings and the history that an adoption continues. Writes nothing.
+    public Escrowed read(String name) throws IOException {
+        try (BackupStore store = stores.open(address)) {
+            var repository = BackupRepository.open(store, name);
+            // A wrong store must not look like a missing escrow.
+            var _ = InheritedBackups.trusted(repository, trusted);
+            Source source = source(repository, ManagerTakeover.Request.ORDINARY);
+            return new Escrowed(
+                    source.archive().record(),
+                    source.newest(),
+                    InheritedBackups.newestLineage(repository, source.signer()));
+        }
+    }
+
+    /// Plans the recovery of a cluster with the spec of its adoption. It replaces any registration
+    /// of that name, because the caller has found that its key is not the escrow's. Writes nothing.
+    public Candidate planAdoption(AdoptedSpec spec) throws IOException, InterruptedException {
+        ManagerTakeover.Request request = ManagerTakeover.Request.ORDINARY;
+        try (BackupStore store = stores.open(address)) {
+            Source source = source(BackupRepository.open(store, spec.name()), request);
+            TakeoverEvidence evidence =
+                    source.evidence().withHosts(readHosts(source.archive(), spec));
+            boolean replacesState = source.state().token().isPresent();
+            return decide(source, spec, evidence, replacesState, request);
+        }
+    }
+
+    /// Registers an adopted cluster with the key from its escrow, and takes it over.
+    ///
+    /// @param secrets the credentials to save in the state directory, by file
+    public void applyAdoption(
+            Candidate candidate,
+            Map<Path, String> secrets,
+            Timeouts timeouts,
+            Caller caller,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        var warnings = new ArrayList<String>();
+        StoredClusterState state = install(candidate, secrets, warnings, caller, progress);
+        // A rerun of the adoption finds a registered cluster, whose claim any command sends.
+        markComplete(state);
+        String command = "cluster adopt " + state.name();
+        state.append(
+                ClusterEvent.of(connector.clock().instant(), "takeover", command, caller.user()));
+        warnings.addAll(claim(candidate.takeover(), timeouts, caller, progress));
+        warnings.forEach(warning -> progress.warning(Text.printable(warning)));
+    }
+
     /// Writes a cluster's state, and aligns its spec with the running cluster.
     public Recovered apply(
             Candidate candidate,
@@ -213,10 +294,31 @@ public final class ManagerRecovery {
             Caller caller,
             ProgressListener progress)
             throws IOException, InterruptedException {
+        ManagerState directory = clusters.managerState();
+        var warnings = new ArrayList<String>();
+        StoredClusterState state = install(candidate, Map.of(), warnings, caller, progress);
+        restoreCredentials(candidate, progress);
+        warnings.addAll(candidate.missingSshKeys());
+        warnings.addAll(EscrowDifferences.missingFiles(state.onThisMachine(directory.spec(state))));
+        state.append(
+                ClusterEvent.of(connector.clock().instant(), "takeover", command, caller.user()));
+        warnings.addAll(claim(candidate.takeover(), timeouts, caller, progress));
+        Optional<ClusterStatus> status = alignOrWarn(candidate, warnings, progress);
+        markComplete(state);
+        return result(candidate, directory.spec(state), warnings, status);
+    }
+
+    /// Takes steps 4 and 5, and returns the state.
+    private StoredClusterState install(
+            Candidate candidate,
+            Map<Path, String> secrets,
+            List<String> warnings,
+            Caller caller,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
         String name = candidate.spec().name();
         ManagerState directory = clusters.managerState();
         StoredClusterState state = directory.newCluster(name);
-        var warnings = new ArrayList<String>();
         ManagerTakeover.CheckedPlan checked = takeover.checkAgain(candidate.takeover(), progress);
         try (var _ = directory.lock()) {
             if (candidate.replacesState()) {
@@ -230,18 +332,11 @@ public final class ManagerRecovery {
             markIncomplete(state);
             trustHosts(candidate, state, warnings);
             if (directory.cluster(name).isEmpty()) {
-                installState(candidate, checked, state, caller); // The point of no return.
+                // The point of no return.
+                installState(candidate, checked, secrets, state, caller);
             }
         }
-        restoreCredentials(candidate, progress);
-        warnings.addAll(candidate.missingSshKeys());
-        warnings.addAll(EscrowDifferences.missingFiles(state.onThisMachine(directory.spec(state))));
-        state.append(
-                ClusterEvent.of(connector.clock().instant(), "takeover", command, caller.user()));
-        warnings.addAll(claim(candidate.takeover(), timeouts, caller, progress));
-        Optional<ClusterStatus> status = alignOrWarn(candidate, warnings, progress);
-        markComplete(state);
-        return result(candidate, directory.spec(state), warnings, status);
+        return state;
     }
 
     private static OperatorException withOthers(List<OperatorException> errors) {
@@ -265,45 +360,67 @@ public final class ManagerRecovery {
             ManagerState directory, BackupRepository repository, ManagerTakeover.Request request)
             throws IOException, InterruptedException {
         String name = repository.cluster();
-        StateVersion state = StateVersion.of(clusters, name);
+        Source source = source(repository, request);
+        ClusterSpec spec = withGivenStore(source.newest(), directory);
+        directory.sharing().requireSafe(spec);
+        TakeoverEvidence evidence = source.evidence().withHosts(readHosts(source.archive(), spec));
+
+        StoredClusterState existing = directory.clusterDirectory(name);
+        boolean replacesState =
+                directory.cluster(name).isPresent()
+                        && existing.record().uid().equals(source.archive().record().uid())
+                        && evidence.withKnown(existing).contradicts(existing.claims().current());
+        return decide(source, spec, evidence, replacesState, request);
+    }
+
+    private Source source(BackupRepository repository, ManagerTakeover.Request request)
+            throws IOException {
+        ManagerState directory = clusters.managerState();
+        StateVersion state = StateVersion.of(clusters, repository.cluster());
         Escrow.Opened escrow = openEscrow(repository);
         var reader = new SpecReader(directory.store());
         EscrowArchive archive = escrow.signed().archive();
         ClusterSpec escrowed =
                 reader.readStored("escrow.age", archive.text(EscrowArchive.SPEC)).orThrow();
-        ClusterRecord record = archive.record();
         VerifyingKey signer = repository.successions().withPredecessors(escrow.signed().signer());
         TakeoverEvidence stored =
                 request.credible(
-                        TakeoverEvidence.inStore(repository, directory, signer, record.uid()));
-        ClusterSpec spec =
-                withGivenStore(stored.newestSpec(archive.claim(), escrowed, directory), directory);
-        directory.sharing().requireSafe(spec);
-        TakeoverEvidence evidence = stored.withHosts(readHosts(archive, spec));
+                        TakeoverEvidence.inStore(
+                                repository, directory, signer, archive.record().uid()));
+        ClusterSpec newest = stored.newestSpec(archive.claim(), escrowed, directory);
+        return new Source(state, repository, escrow, signer, escrowed, newest, stored);
+    }
 
-        StoredClusterState existing = directory.clusterDirectory(name);
-        boolean replacesState =
-                directory.cluster(name).isPresent()
-                        && existing.record().uid().equals(record.uid())
-                        && evidence.withKnown(existing).contradicts(existing.claims().current());
+    /// @param spec the spec with which this manager continues
+    /// @param evidence from the store and the hosts
+    private Candidate decide(
+            Source source,
+            ClusterSpec spec,
+            TakeoverEvidence evidence,
+            boolean replacesState,
+            ManagerTakeover.Request request)
+            throws IOException {
+        StoredClusterState existing = clusters.managerState().clusterDirectory(spec.name());
         if (!replacesState) {
             requireUnused(existing);
         }
         List<SpecDiff.Change> weakensState =
                 replacesState ? request.weakenings(existing, spec) : List.of();
+        EscrowArchive archive = source.archive();
         var start =
                 new TakeoverPlan.Start(
-                        state,
+                        source.state(),
                         archive.claim(),
-                        escrowed,
+                        source.escrowed(),
                         spec,
                         weakensState,
-                        () -> readAgain(archive, signer, spec));
+                        () -> readAgain(archive, source.signer(), spec));
         TakeoverPlan plan =
                 takeover.decide(start, evidence, request, ManagerRecovery::outdatedEscrow);
-        boolean putBack =
-                repository.escrow().newest(signer, record.createdAt()) > escrow.signed().sequence();
-        return new Candidate(escrow, escrowed, plan, putBack, replacesState);
+        long newest =
+                source.repository().escrow().newest(source.signer(), archive.record().createdAt());
+        boolean putBack = newest > source.escrow().signed().sequence();
+        return new Candidate(source.escrow(), source.escrowed(), plan, putBack, replacesState);
     }
 
     private static OperatorException outdatedEscrow(TakeoverPlan plan) {
@@ -326,7 +443,7 @@ public final class ManagerRecovery {
         }
     }
 
-    /// Reads the hosts' fencing tokens with the escrowed host keys, without writing to the state.
+    /// Reads the hosts' fencing tokens without writing to the state.
     private List<HostClaims.Reply> readHosts(EscrowArchive archive, ClusterSpec spec)
             throws IOException, InterruptedException {
         if (spec.accessibleHosts().isEmpty()) {
@@ -337,7 +454,7 @@ public final class ManagerRecovery {
             Path knownHosts = root.resolve(ManagerState.KNOWN_HOSTS);
             var known = new ArrayList<HostSpec>();
             for (HostSpec host : spec.accessibleHosts()) {
-                String keys = archive.text(EscrowArchive.HOST_KEYS + host.name());
+                String keys = hostKeys(archive, host);
                 HostKey.append(knownHosts, keys);
                 known.add(keys.isEmpty() ? host : host.withKnownHosts(knownHosts));
             }
@@ -362,6 +479,17 @@ public final class ManagerRecovery {
         } finally {
             DurableFiles.deleteTree(root);
         }
+    }
+
+    /// Returns the SSH keys that the recovered state will trust for a host: those that this machine
+    /// has recorded, or else the escrowed ones. A fresh installation has other keys.
+    private String hostKeys(EscrowArchive archive, HostSpec host)
+            throws IOException, InterruptedException {
+        if (host.local()) {
+            return "";
+        }
+        String recorded = HostKey.recorded(new SshConnection(host, clusters.sshRoot()));
+        return recorded.isEmpty() ? archive.text(EscrowArchive.HOST_KEYS + host.name()) : recorded;
     }
 
     private Escrow.Opened openEscrow(BackupRepository repository) throws IOException {
@@ -433,12 +561,14 @@ public final class ManagerRecovery {
     private void installState(
             Candidate candidate,
             ManagerTakeover.CheckedPlan checked,
+            Map<Path, String> secrets,
             StoredClusterState state,
             Caller caller)
             throws IOException {
         StateStore.FileChange beforeRecord =
                 () -> {
                     candidate.escrow().recordIn(state);
+                    state.writeCredentials(secrets);
                     takeover.raiseClaim(state, checked, caller, connector.clock().instant());
                 };
         candidate.archive().install(state, beforeRecord);

@@ -77,9 +77,9 @@ import java.util.random.RandomGenerator;
 /// 8. With new CAs, give each member new certificates, and restart it.
 /// 9. With a new key, take a backup. The newest one that the key endorses may be old.
 ///
-/// An adoption has no state with which to reach the hosts, and no signing key. It therefore
-/// replaces the key first ([#replaceKey]), and takes the other steps once the cluster is registered
-/// ([#claimAdopted]).
+/// An adoption with `--trust` has no state with which to reach the hosts, and no signing key. It
+/// therefore replaces the key first ([#replaceKey]), and takes the other steps once the cluster is
+/// registered ([#claimAdopted]).
 public final class ManagerTakeover {
     private static final String COMPARING =
             "Comparing this state with the backup store and the hosts";
@@ -126,6 +126,9 @@ public final class ManagerTakeover {
     /// @param leakedSince since when the signing key may have leaked. The store's settings are then
     ///   ignored, and the key is replaced
     public record Request(Optional<String> override, Optional<Instant> leakedSince) {
+        /// A takeover without an override or a leak, which never replaces the signing key.
+        static final Request ORDINARY = new Request(Optional.empty(), Optional.empty());
+
         TakeoverEvidence credible(TakeoverEvidence stored) {
             return leakedSince.isPresent() ? stored.withoutSpec() : stored;
         }

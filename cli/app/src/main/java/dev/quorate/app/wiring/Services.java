@@ -54,6 +54,7 @@ import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.jobs.ReadinessService;
 import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.app.kit.KitReader;
+import dev.quorate.app.kit.RecoveryKit;
 import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.app.kube.ObjectPresenter;
 import dev.quorate.app.kube.ObjectService;
@@ -213,6 +214,7 @@ public final class Services {
                 clusters,
                 existingBackups(),
                 takeover(),
+                this::kitRecovery,
                 forgetting(),
                 adoptedSpecs(),
                 clusterBinaries(),
@@ -226,7 +228,8 @@ public final class Services {
     }
 
     public AdoptionPlanner adoptionPlanner() {
-        return new AdoptionPlanner(clusters, existingBackups(), claims(), ports.etcdChecks());
+        return new AdoptionPlanner(
+                clusters, existingBackups(), claims(), ports.etcdChecks(), this::kitRecovery);
     }
 
     public AdoptedSpecService adoptedSpecs() {
@@ -452,6 +455,10 @@ public final class Services {
                 trusted,
                 this::inventory,
                 this::escrows);
+    }
+
+    private ManagerRecovery kitRecovery(StoreAddress address, RecoveryKit kit) {
+        return managerRecovery(address, kit.identities(), List.of(kit.fingerprint()));
     }
 
     public ManagerTakeover takeover() {
