@@ -4,3 +4,4 @@ quorate_packages: []
 quorate_adopt: {}
 quorate_spec: {}
 quorate_credentials: {}
+quorate_keep_kit_on_host: false

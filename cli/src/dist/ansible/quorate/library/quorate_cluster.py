@@ -31,7 +31,7 @@ OTHER_ETCD = ("HistoryLost", "MinorityServing")
 class Cluster:
     """One cluster in the host's state directory.
 
-    A kit stands for --trust in an adoption, so Quorate gets a kit only while the cluster has none. Afterward, the
+    A kit can make an adoption a takeover, so Quorate gets a kit only while the cluster has none. Afterward, the
     recipients come from the state's record of the kit, and the controller does not have to keep the file.
     """
 
@@ -156,8 +156,11 @@ class Cluster:
         text = json.dumps(document, indent=2, ensure_ascii=False) + "\n"
         directory = self.module.tmpdir if self.module.check_mode else "/etc/quorate"
         path = f"{directory}/{self.name}.ansible.yaml"
+        os.makedirs(directory, exist_ok=True)
+        # The arguments of a hook may be secret. An earlier version of the role has left the file readable.
+        os.close(os.open(path, os.O_WRONLY | os.O_CREAT, 0o600))
+        os.chmod(path, 0o600)
         if read(path) != text:
-            os.makedirs(directory, exist_ok=True)
             with open(path, "w", encoding="utf-8") as file:
                 file.write(text)
         return path

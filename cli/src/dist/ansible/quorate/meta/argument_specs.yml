@@ -16,6 +16,12 @@ argument_specs:
           - The role creates the file once and never changes it. You may encrypt it with C(ansible-vault).
         type: str
         required: true
+      quorate_keep_kit_on_host:
+        description:
+          - Copy a new recovery kit to the controller, and keep it on the host too. Use this if the controller is temporary.
+          - The kit gives full control of the cluster, and is lost with the host. Save it elsewhere, and delete it there.
+        type: bool
+        default: false
       quorate_packages:
         description: The C(.deb) files on the controller to install. Leave it empty if Quorate is installed in another way.
         type: list

@@ -6,9 +6,11 @@
 
 - name: Report that the recovery kit would be moved
   ansible.builtin.debug:
-    msg: "Would move {{ quorate_host_kit }} to the controller."
+    msg: "Would {{ 'copy' if quorate_keep_kit_on_host | bool else 'move' }} {{ quorate_host_kit }} to the controller."
   changed_when: true
-  when: quorate_new_kit.stat.exists and ansible_check_mode
+  when:
+    - quorate_new_kit.stat.exists and ansible_check_mode
+    - not (quorate_keep_kit_on_host | bool and quorate_recovery_kit is file)
 
 - name: Move the recovery kit
   when: quorate_new_kit.stat.exists and not ansible_check_mode
@@ -72,10 +74,12 @@
       ansible.builtin.file:
         path: "{{ quorate_host_kit | dirname }}"
         state: absent
+      when: not quorate_keep_kit_on_host | bool
 
     - name: Report two different recovery kits
       ansible.builtin.fail:
         msg: >-
           The host had another recovery kit than {{ quorate_recovery_kit }}, which is unchanged. That kit is now {{ quorate_kit_copy }}.
           Keep both files, and set quorate_recovery_kit to the one that passes: quorate dr drill --recovery-kit FILE
+          {{ '(then replace or delete ' ~ quorate_host_kit ~ ' on the host)' if quorate_keep_kit_on_host | bool else '' }}
       when: quorate_kit_copy != quorate_recovery_kit

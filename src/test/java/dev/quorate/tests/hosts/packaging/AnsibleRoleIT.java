@@ -77,7 +77,7 @@ class AnsibleRoleIT {
         node.succeed("systemctl stop quorate; mv /var/lib/quorate /var/lib/lost");
         assertThat(play(playbook, "").expect(2).out()).contains("never takes over backups");
         assertThat(play(playbook.replace("prod.kit", "new.kit"), "").expect(2).out())
-                .contains("already has backups that were not made from this state directory");
+                .contains("already have a kit or an escrow");
         assertThat(kit.resolveSibling("new.kit")).doesNotExist();
         node.succeed("rm -rf /var/lib/quorate; mv /var/lib/lost /var/lib/quorate");
     }
@@ -123,8 +123,18 @@ class AnsibleRoleIT {
             manager.upload(hosts.knownHosts(), "/etc/quorate/known_hosts");
             manager.succeed("chmod 600 /etc/quorate/id_ed25519");
 
-            play(playbook, "").expect(0);
+            String keeping = playbook + "        quorate_keep_kit_on_host: true\n";
+            play(keeping, "").expect(0);
             String saved = Files.readString(kit);
+            assertThat(manager.succeed("cat " + WAITING_KIT)).isEqualTo(saved.strip());
+            assertThat(manager.succeed("stat -c %a /etc/quorate/prod.ansible.yaml"))
+                    .isEqualTo("600");
+            assertChangesNothing(keeping, manager);
+
+            // The next controller is empty.
+            Files.delete(kit);
+            play(playbook, "").expect(0);
+            assertThat(kit).hasContent(saved);
             assertNoKitOn(manager, saved);
             controller.succeed("ansible-vault encrypt --vault-password-file vault-password kits/*");
             assertChangesNothing(playbook, manager);
