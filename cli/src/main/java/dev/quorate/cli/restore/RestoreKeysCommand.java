@@ -3,7 +3,9 @@ package dev.quorate.cli.restore;
 import dev.quorate.SafetyCheck;
 import dev.quorate.Text;
 import dev.quorate.app.restore.KeyRestoreService;
+import dev.quorate.app.restore.SourceEncryption;
 import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.DiskReserveOption;
@@ -78,6 +80,14 @@ public final class RestoreKeysCommand extends BaseCommand {
                             + " nothing), skip or overwrite.")
     private OnConflict policy = OnConflict.FAIL;
 
+    @Option(
+            names = "--confirm",
+            paramLabel = "NAME",
+            description =
+                    "Name of the cluster in --into, to confirm that it backs up keys from"
+                            + " encrypted backups in plain text.")
+    private @Nullable String confirm;
+
     @Option(names = "--values", description = "Also show the values.")
     private boolean values;
 
@@ -133,7 +143,11 @@ public final class RestoreKeysCommand extends BaseCommand {
                     } else {
                         service.requireNoKubernetesObjects(selection, access);
                     }
-                    return restore(service, service.plan(selection, into, policy, access), view);
+                    return restore(
+                            service,
+                            service.plan(selection, into, policy, access),
+                            scope.name(),
+                            view);
                 }
                 if (file != null) {
                     view.export(service.export(selection, file, change.dryRun));
@@ -145,16 +159,31 @@ public final class RestoreKeysCommand extends BaseCommand {
         }
     }
 
-    private int restore(KeyRestoreService service, KeyRestoreService.Plan plan, KeyRestoreView view)
+    private int restore(
+            KeyRestoreService service,
+            KeyRestoreService.Plan plan,
+            String source,
+            KeyRestoreView view)
             throws IOException, InterruptedException {
         view.plan(plan);
         plan.checkConflicts();
-        if (!change.dryRun && plan.writes() > 0) {
-            terminal()
-                    .confirm(
+        Terminal terminal = terminal();
+        if (!plan.weakenings().isEmpty()) {
+            terminal.note(SourceEncryption.describeExposure(source, plan.cluster()));
+        }
+        if (change.dryRun) {
+            terminal.warnOfWeakening(plan.cluster(), plan.weakenings());
+        } else if (plan.writes() > 0) {
+            String question =
+                    "Write %s into cluster \"%s\""
+                            .formatted(Text.count(plan.writes(), "key"), plan.cluster());
+            var _ =
+                    terminal.confirmSettings(
                             change,
-                            "Write %s into cluster \"%s\""
-                                    .formatted(Text.count(plan.writes(), "key"), plan.cluster()));
+                            confirm,
+                            plan.cluster(),
+                            plan.weakenings(),
+                            () -> terminal.confirm(change, question));
         }
         var result = change.dryRun ? plan.unapplied() : service.apply(plan, caller());
         view.result(plan, result);

@@ -122,8 +122,7 @@ class OtherClusterIT {
                 create(first, "prod", " --store file://%s --recovery-kit %s".formatted(store, kit));
         etcdctl(old, "put config old");
         run(first, "backup now -c prod").expect(0);
-        CreatedCluster fresh =
-                create(second, "prod", " --recovery-kit " + directory.resolve("fresh.kit"));
+        CreatedCluster fresh = create(second, "prod", withKit(directory.resolve("fresh.kit")));
 
         CommandRun restored =
                 run(
@@ -162,7 +161,7 @@ class OtherClusterIT {
     @Test
     void newClusterWithoutItsSourcesEncryptionWeakensProtection() throws Exception {
         Path kit = directory.resolve("old.kit");
-        create(first, "old", " --recovery-kit " + kit);
+        create(first, "old", withKit(kit));
         run(first, "backup now -c old").expect(0);
         Path spec =
                 Files.writeString(
@@ -184,6 +183,36 @@ class OtherClusterIT {
                         "restore run --latest --as copy --yes -f %s --recovery-kit %s"
                                 .formatted(spec, kit))
                 .expectRefusal(7, "weakens the protection", "--confirm copy");
+    }
+
+    @Test
+    void keysFromEncryptedBackupsNeedTheNameOfATargetWithoutEncryption() throws Exception {
+        Path kit = directory.resolve("old.kit");
+        CreatedCluster old = create(first, "old", withKit(kit));
+        etcdctl(old, "put config secret");
+        run(first, "backup now -c old").expect(0);
+        etcdctl(old, "del config");
+        CreatedCluster plain = create(first, "plain", "");
+        String restore =
+                "restore keys --key config --to-revision 2 --yes --recovery-kit %s --into "
+                        .formatted(kit);
+
+        assertThat(run(first, restore + "plain --dry-run").expect(0).err())
+                .contains("weakens the protection of cluster \"plain\"");
+        run(first, restore + "plain")
+                .expectRefusal(
+                        7, "plain would back up the same data in plain text", "--confirm plain");
+
+        assertThat(etcdctl(plain, "get config")).isEmpty();
+        run(first, restore + "plain --confirm plain").expect(0);
+        assertThat(etcdctl(plain, "get config")).contains("secret");
+        assertThat(run(first, restore + "old").expect(0).err()).doesNotContain("weakens");
+    }
+
+    /// Returns the options for a new kit, which needs a store outside the state directory.
+    private String withKit(Path kit) throws IOException {
+        return " --store file://%s --recovery-kit %s"
+                .formatted(Files.createTempDirectory(directory, "store"), kit);
     }
 
     private static CreatedCluster create(Quorate quorate, String name, String options) {

@@ -18,6 +18,7 @@ import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.restore.RestorePreflight;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreService;
+import dev.quorate.app.restore.SourceEncryption;
 import dev.quorate.app.restore.V2KeysCheck;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -661,15 +662,7 @@ public final class InPlacePlanner implements Closeable {
                             .formatted(other, name));
         }
         if (!exposure(source).isEmpty()) {
-            notes.add(
-                    "The backups of %s are encrypted, but %s would back up the same data in plain text. To prevent that, first run: %s"
-                            .formatted(
-                                    other,
-                                    name,
-                                    Subcommand.CLUSTER_APPLY
-                                            .on(name)
-                                            .with("--recovery-kit", name + "-new.kit")
-                                            .text()));
+            notes.add(SourceEncryption.describeExposure(other, name));
         }
         return notes;
     }

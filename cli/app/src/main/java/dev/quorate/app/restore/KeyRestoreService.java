@@ -21,6 +21,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.restore.keys.BackupKey;
 import dev.quorate.restore.keys.BackupKeys;
 import dev.quorate.restore.keys.KeyDiff;
@@ -79,7 +80,15 @@ public final class KeyRestoreService {
     public record Export(String file, long keys, boolean dryRun) {}
 
     /// The planned writes to a cluster.
-    public record Plan(String cluster, BackupKeys keys, KeyDiff diff, KeyRestoreJournal journal) {
+    ///
+    /// @param weakenings the end of the keys' encryption, if the cluster backs them up in plain
+    ///   text
+    public record Plan(
+            String cluster,
+            BackupKeys keys,
+            KeyDiff diff,
+            KeyRestoreJournal journal,
+            List<SpecDiff.Change> weakenings) {
         public long writes() {
             return diff.writes(journal.policy());
         }
@@ -200,7 +209,24 @@ public final class KeyRestoreService {
                 cluster,
                 keys,
                 journal,
-                (_, restorer) -> new Plan(cluster, keys, restorer.diff(), journal));
+                (target, restorer) -> {
+                    KeyDiff diff = restorer.diff();
+                    List<SpecDiff.Change> weakenings =
+                            diff.writes(policy) == 0 ? List.of() : exposure(point, target);
+                    return new Plan(cluster, keys, diff, journal, weakenings);
+                });
+    }
+
+    /// Returns the loss of encryption for another cluster's keys, if there is one.
+    private List<SpecDiff.Change> exposure(RestorePoint point, Cluster target) throws IOException {
+        boolean ownBackups =
+                target.name().equals(scope.name())
+                        && target.pki().signer().verifyingKey().equals(scope.requireTrust());
+        if (ownBackups) {
+            return List.of();
+        }
+        return new SourceEncryption(point.chain().base().manifest(), scope.spec())
+                .exposureTo(target.recipients());
     }
 
     /// Writes the keys, and closes the journal entries of killed runs of the same restore.

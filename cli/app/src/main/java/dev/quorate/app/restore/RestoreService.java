@@ -45,7 +45,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -90,17 +89,8 @@ public final class RestoreService {
         ///
         /// @param recipients those of the new cluster's backups
         public List<SpecDiff.Change> exposureTo(List<String> recipients) {
-            var earlier = new LinkedHashSet<String>();
-            preview.inputs()
-                    .plan()
-                    .base()
-                    .encryption()
-                    .ifPresent(age -> earlier.addAll(age.recipients()));
-            preview.inputs().source().ifPresent(spec -> earlier.addAll(spec.backup().recipients()));
-            if (earlier.isEmpty() || !recipients.isEmpty()) {
-                return List.of();
-            }
-            return List.of(SpecDiff.endOfEncryption(earlier));
+            return new SourceEncryption(preview.inputs().plan().base(), preview.inputs().source())
+                    .exposureTo(recipients);
         }
 
         PhaseTimes times(PhaseClock run) {
