@@ -22,7 +22,9 @@ public enum SafetyCheck {
     /// The escrow cannot be updated.
     OUTDATED_ESCROW,
     /// The store or the hosts have newer settings than this manager.
-    NEWER_SETTINGS;
+    NEWER_SETTINGS,
+    /// The cluster or its backups already have a recovery kit, and the given file does not exist.
+    LOST_KIT;
 
     /// Returns the name on the command line, such as `quorum-margin`.
     @Override

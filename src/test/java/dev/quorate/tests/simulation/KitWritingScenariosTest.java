@@ -9,6 +9,7 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.local.gameday.Manager;
+import dev.quorate.tests.support.CommandRun;
 
 import org.junit.jupiter.api.Test;
 
@@ -141,6 +142,129 @@ class KitWritingScenariosTest {
             assertThat(spec(story.deployment)).isEqualTo(before);
             assertThat(kit(story.deployment)).hasContent(own);
         });
+    }
+
+    @Test
+    void missingKitOfAClusterIsReplacedOnlyWithTheOverride() throws IOException {
+        Story.play(story -> {
+            Path kit = issue(story);
+            String newest = story.run("backup now --wait -o json").json().path("id").asString();
+            ClusterSpec before = spec(story.deployment);
+            Files.delete(kit);
+            String apply = "cluster apply --recovery-kit " + kit;
+
+            for (String command : List.of(apply, apply + " --dry-run")) {
+                story.run(command)
+                        .expectRefusal(
+                                2,
+                                "safe.kit does not exist",
+                                "already has a kit",
+                                "--override lost-kit --reason REASON");
+            }
+
+            assertThat(kit).doesNotExist();
+            assertThat(spec(story.deployment)).isEqualTo(before);
+            assertThat(story.run(apply + " --override lost-kit --reason shredded").expect(0).err())
+                    .containsSubsequence("has new keys, and cannot open", newest);
+            assertThat(spec(story.deployment).backup().escrow())
+                    .contains(recipients(kit).getLast());
+            assertThat(filesWith(story.deployment.home(), "lost-kit: shredded")).hasSize(1);
+        });
+    }
+
+    @Test
+    void missingKitOfARepositoryIsAnErrorWithoutTheState() throws IOException {
+        AdoptedStory.play(
+                Installation.SYSTEMD,
+                story -> {
+                    Path saved = loseManager(story);
+                    Path kit = kit(story.deployment);
+                    Files.delete(kit);
+                    String adopt =
+                            "cluster adopt --endpoints https://192.0.2.1:"
+                                    + story.deployment.endpoint(1).port();
+                    String store = " --store file://" + story.deployment.store();
+                    String trust = " --trust " + RecoveryKit.read(saved).fingerprint();
+                    String withKit = " --recovery-kit " + kit;
+
+                    story.run(adopt + withKit)
+                            .expectRefusal(2, "safe.kit does not exist", "--store URL");
+                    for (String command :
+                            List.of(
+                                    adopt + store,
+                                    adopt + store + trust,
+                                    "certs signing-key --to-file "
+                                            + kit.resolveSibling("key")
+                                            + store)) {
+                        story.run(command + withKit)
+                                .expectRefusal(2, "already have a kit", "--override lost-kit");
+                    }
+                    assertThat(story.deployment.home().resolve("clusters/prod")).doesNotExist();
+                    assertThat(kit.resolveSibling("key")).doesNotExist();
+
+                    story.run(adopt + store + trust).expect(0);
+
+                    story.run("cluster apply" + withKit).expectRefusal(2, "--override lost-kit");
+                    assertThat(kit).doesNotExist();
+                    story.run("cluster apply --recovery-kit " + saved).expect(0);
+                });
+    }
+
+    @Test
+    void newKitNeedsAStoreOutsideTheStateDirectory() throws IOException {
+        Story.play(story -> {
+            Path inside = Files.createDirectory(story.deployment.home().resolve("backups"));
+            Path spec = story.spec(stored -> stored.withStore(new StoreAddress.Directory(inside)));
+            String withKit = " --recovery-kit " + kit(story.deployment);
+
+            story.run("cluster apply --dry-run -f " + spec + withKit)
+                    .expectRefusal(2, "outside the state directory", "backup.store");
+            story.run("cluster apply -f " + spec).expect(0);
+            story.run("cluster apply" + withKit).expectRefusal(2, "outside the state directory");
+
+            assertThat(kit(story.deployment)).doesNotExist();
+            story.run("cluster apply -f " + specWithNewStore(story) + withKit).expect(0);
+        });
+    }
+
+    /// Runs a command whose kit comes through a named pipe, which can be read once.
+    private static CommandRun withPipe(AdoptedStory story, String command, Path kit)
+            throws Exception {
+        Path pipe = kit.resolveSibling("pipe");
+        Files.deleteIfExists(pipe);
+        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
+        Process writer = new ProcessBuilder("cp", kit.toString(), pipe.toString()).start();
+        try {
+            return story.run(command + " --recovery-kit " + pipe);
+        } finally {
+            writer.destroy();
+        }
+    }
+
+    @Test
+    void kitComesThroughAPipeUnlessTheCommandMustChangeIt() throws IOException {
+        AdoptedStory.play(
+                Installation.SYSTEMD,
+                story -> {
+                    Path kit = loseManager(story);
+
+                    assertThat(withPipe(story, "restore plan --latest", kit).expect(0).err())
+                            .contains("--recovery-kit FILE")
+                            .doesNotContain("/pipe");
+                    assertThat(withPipe(story, "cluster adopt --no-input", kit).expect(7).err())
+                            .contains("--recovery-kit FILE");
+                    assertThat(withPipe(story, "cluster adopt", kit).expect(0).err())
+                            .contains("daemon install --recovery-kit FILE")
+                            .doesNotContain("outdated");
+                    withPipe(story, ROTATE, kit).expectRefusal(2, "it is a pipe");
+                    assertThat(fingerprint(story.deployment))
+                            .isEqualTo(RecoveryKit.read(kit).fingerprint());
+
+                    story.run(ROTATE).expect(0);
+
+                    assertThat(withPipe(story, "cluster apply", kit).err())
+                            .contains("cannot be updated through a pipe");
+                });
     }
 
     @Test

@@ -4,6 +4,7 @@ import dev.quorate.Text;
 import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.app.host.HostTrust;
 import dev.quorate.app.restore.NodePreparation;
+import dev.quorate.cli.command.KitInput;
 import dev.quorate.cli.host.HostKeyPrompt;
 import dev.quorate.cli.option.ConfirmOptions;
 import dev.quorate.cli.option.IdentityOption;
@@ -147,9 +148,7 @@ public final class BackupExportFilesCommand extends RepositoryCommand {
 
     /// Returns an option as it was given.
     private List<String> given(String name) {
-        return spec.findOption(name).originalStringValues().stream()
-                .flatMap(value -> Stream.of(name, value))
-                .toList();
+        return KitInput.repeated(spec.findOption(name));
     }
 
     private int exitCode(List<String> skipped) {

@@ -1,11 +1,13 @@
 package dev.quorate.cli.certs;
 
+import dev.quorate.SafetyCheck;
 import dev.quorate.app.certs.CertificateService;
 import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
@@ -37,6 +39,7 @@ import java.util.Optional;
             "  quorate certs signing-key --to-file key.pem -c prod --store s3://etcd-backups"
                     + " --recovery-kit prod.kit"
         })
+@OverrideOptions.Checks(SafetyCheck.LOST_KIT)
 public final class CertsSigningKeyCommand extends BaseCommand {
 
     @Option(
@@ -56,13 +59,18 @@ public final class CertsSigningKeyCommand extends BaseCommand {
     @Mixin private ClusterOption cluster;
     @Mixin private StoreOptions store;
     @Mixin private OutputOptions output;
+    @Mixin private OverrideOptions override;
     @Mixin YesOption yes;
 
     @Override
     public Integer call() throws IOException {
         Optional<StoreAddress> address = store.addressForWriting(spec.commandLine());
+        Optional<String> lost = override.reasonFor(SafetyCheck.LOST_KIT, spec.commandLine());
         if (kitFile != null && cluster.name != null && address.isPresent()) {
-            return writeKit(kitFile, cluster.name, address.get());
+            return writeKit(
+                    new RecoveryKits.Request(kitFile, lost, caller().user()),
+                    cluster.name,
+                    address.get());
         }
         if (kitFile != null || cluster.name != null || address.isPresent()) {
             throw usageError("--recovery-kit, -c and --store must be used together");
@@ -74,14 +82,16 @@ public final class CertsSigningKeyCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    private int writeKit(Path file, String name, StoreAddress address) throws IOException {
+    private int writeKit(RecoveryKits.Request request, String name, StoreAddress address)
+            throws IOException {
         try {
             DnsLabel.ofNewCluster(name);
         } catch (IllegalArgumentException malformed) {
             throw usageError("-c: " + malformed.getMessage());
         }
         var terminal = terminal();
-        RecoveryKits.PodKit kit = services().kits().writeForPod(file, name, address, out, terminal);
+        RecoveryKits.PodKit kit =
+                services().kits().writeForPod(request, name, address, out, terminal);
         terminal.note(
                 "The kit recovers the backups only if the spec has these lines under backup:");
         terminal.print(

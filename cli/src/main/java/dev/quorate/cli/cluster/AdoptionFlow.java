@@ -54,6 +54,7 @@ record AdoptionFlow(
             @Nullable String confirm,
             Terminal.Prompt otherwise)
             throws IOException, InterruptedException {
+        kit.check(spec, terminal);
         var plan = services.adoptionPlanner().plan(baseline, spec, secrets, terminal);
         var found = plan.summary();
         terminal.note(
@@ -172,6 +173,7 @@ record AdoptionFlow(
         AdoptedSpec base =
                 onlyAddsKeys ? cluster.spec() : specs().planChange(cluster, file, terminal);
         AdoptedSpec desired = kit.protect(base.withEscrow(escrow));
+        kit.check(desired, terminal);
         var changes = SpecDiff.between(cluster.spec(), desired);
         List<SpecDiff.Change> weakenings = specs().weakenings(cluster, desired);
         boolean unchanged = changes.isEmpty() && weakenings.isEmpty();

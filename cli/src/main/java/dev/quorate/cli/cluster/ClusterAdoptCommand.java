@@ -3,6 +3,7 @@ package dev.quorate.cli.cluster;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
@@ -23,6 +24,7 @@ import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.ConnectionOptions;
 import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.cli.option.LeakOption;
+import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
@@ -89,6 +91,7 @@ import java.util.stream.Stream;
             "  quorate cluster adopt -f prod.yaml --signing-key key.pem",
             "  quorate cluster adopt --deployment shop/prod-quorate"
         })
+@OverrideOptions.Checks(SafetyCheck.LOST_KIT)
 public final class ClusterAdoptCommand extends ChangeCommand {
     @Mixin private ClusterArgument option;
 
@@ -136,6 +139,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
     @Mixin private LeakOption leak;
     @Mixin private EscrowOption escrow;
     @Mixin private KitWriterOption kitOption;
+    @Mixin OverrideOptions override;
 
     @Option(
             names = "--recipient",
@@ -287,7 +291,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         Optional<Instant> leakedSince =
                 leak.since(spec.commandLine(), services().clock().instant());
         var given = new AdoptionPlanner.Trust(trust.fingerprints(), leakedSince);
-        KitUpdate kit = kitOption.forAdoption(services().kits(), name, given.replacesKey());
+        KitUpdate kit = kitOption.forAdoption(this, name, given.replacesKey());
         var escrowKeys = escrow.recipients(spec.commandLine());
         Baseline baseline = baseline(name, kit, given);
         if (baseline.store().isEmpty() && !trust.fingerprints().isEmpty()) {

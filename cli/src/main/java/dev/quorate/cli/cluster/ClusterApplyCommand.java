@@ -51,7 +51,7 @@ import java.util.List;
             "  quorate cluster apply -c prod --recovery-kit prod.kit",
             "  quorate cluster apply -c prod"
         })
-@OverrideOptions.Checks(SafetyCheck.PREFLIGHT)
+@OverrideOptions.Checks({SafetyCheck.PREFLIGHT, SafetyCheck.LOST_KIT})
 public final class ClusterApplyCommand extends ChangeCommand {
 
     @Option(
@@ -79,7 +79,7 @@ public final class ClusterApplyCommand extends ChangeCommand {
 
         var escrowKeys = escrow.recipients(spec.commandLine());
         try (var cluster = clusters().open(option.required())) {
-            kit = kitOption.forCluster(services().kits(), cluster.name());
+            kit = kitOption.forCluster(this, cluster.name());
             kit.announce(cluster.recipients(), terminal());
             boolean addsKeys = !kit.protect(cluster.spec()).equals(cluster.spec());
             int exitCode =
@@ -122,6 +122,7 @@ public final class ClusterApplyCommand extends ChangeCommand {
                         file,
                         given -> kit.protect(given.withEscrow(escrowKeys)),
                         terminal());
+        kit.check(plan.desired(), terminal());
         if (change.dryRun) {
             services().changes().tryNewStores(plan, /* dryRun= */ true, terminal());
             terminal().warnOfWeakening(cluster.name(), weakenings(plan));

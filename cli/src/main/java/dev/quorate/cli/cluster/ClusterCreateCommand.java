@@ -6,6 +6,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.adoption.Baseline;
@@ -29,6 +30,7 @@ import dev.quorate.cli.host.HostKeyPrompt;
 import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.cli.option.EtcdVersionOption;
+import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.option.SshOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.output.ExitCode;
@@ -80,6 +82,7 @@ import java.util.stream.Collectors;
             "  quorate cluster create -c prod -f prod.yaml --dry-run",
             "  quorate cluster create -c dev --local 3"
         })
+@OverrideOptions.Checks(SafetyCheck.LOST_KIT)
 public final class ClusterCreateCommand extends ChangeCommand {
 
     @Mixin private ClusterArgument option;
@@ -123,6 +126,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
     @Mixin private StoreOptions store;
     @Mixin private EscrowOption escrow;
     @Mixin private KitWriterOption kitOption;
+    @Mixin OverrideOptions override;
 
     private KitUpdate kit = KitUpdate.NONE;
 
@@ -219,7 +223,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
     }
 
     private int adopt(AdoptedSpec read, Path specFile) throws IOException, InterruptedException {
-        kit = kitOption.forAdoption(services().kits(), read.name(), /* replacesKey= */ false);
+        kit = kitOption.forAdoption(this, read.name(), /* replacesKey= */ false);
         kit.requireOwn();
         AdoptedSpec wanted = kit.protect(read);
         Baseline baseline = services().adoptionPlanner().baselineOf(wanted, specFile, terminal());
@@ -236,6 +240,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
         }
         ClusterCreator.Plan plan = creator.plan(request, change.lockTimeout(), terminal);
         creator.tryStores(plan, change.dryRun, terminal);
+        kit.check(plan.spec(), terminal);
         checkHosts(plan.spec());
         var backup = plan.spec().backup();
         Optional<StoreAddress> remote = backup.store().filter(StoreAddress::isRemote);
@@ -400,7 +405,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
 
     private UnaryOperator<ManagedSpec> additions(String name, List<String> escrowKeys)
             throws IOException {
-        kit = kitOption.forCluster(services().kits(), name);
+        kit = kitOption.forCluster(this, name);
         return given -> kit.protect(given.withEscrow(escrowKeys));
     }
 

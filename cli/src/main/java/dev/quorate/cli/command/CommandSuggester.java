@@ -65,7 +65,21 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
                 kept.add(word.replaceFirst("^(-v*)y", "$1"));
             }
         }
+        kept.replaceAll(this::withRepeatableKit);
         return kept;
+    }
+
+    /// Returns a word of the command line, with the kit as [KitInput#repeated] has it.
+    private String withRepeatableKit(String word) {
+        OptionSpec kit = commandLine.getParseResult().matchedOption(KitInput.NAME);
+        if (kit == null) {
+            return word;
+        }
+        String path = kit.originalStringValues().getFirst();
+        if (word.equals(KitInput.NAME + "=" + path)) {
+            return KitInput.NAME + "=" + recoveryKit().orElseThrow();
+        }
+        return word.equals(path) ? recoveryKit().orElseThrow() : word;
     }
 
     @Override
@@ -175,8 +189,7 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
 
     private List<String> given(String option) {
         var given = commandLine.getParseResult().matchedOption(option);
-        return (given == null ? List.<String>of() : given.originalStringValues())
-                .stream().flatMap(value -> List.of(option, value).stream()).toList();
+        return given == null ? List.of() : KitInput.repeated(given);
     }
 
     private boolean encrypted(String name) {

@@ -2,6 +2,7 @@ package dev.quorate.cli.command;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
+import dev.quorate.RemedyRenderer;
 import dev.quorate.app.kit.KitReader;
 import dev.quorate.app.kit.RecoveryKit;
 import dev.quorate.cli.option.IdentityOption;
@@ -19,6 +20,8 @@ import picocli.CommandLine.ParseResult;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -54,6 +57,18 @@ public final class KitInput {
             line.addMixin("kit", new KitInput());
         }
         return line;
+    }
+
+    /// Returns an option as it was given, for a suggested command. A placeholder stands for a kit's
+    /// pipe, which ends with this command.
+    public static List<String> repeated(OptionSpec option) {
+        String name = option.longestName();
+        var words = new ArrayList<String>();
+        for (String value : option.originalStringValues()) {
+            boolean pipe = name.equals(NAME) && RecoveryKit.isPipe(Path.of(value));
+            words.addAll(pipe ? RemedyRenderer.UNKNOWN_KIT : List.of(name, value));
+        }
+        return words;
     }
 
     /// Returns the mixins of a type, including those of other mixins.

@@ -65,6 +65,8 @@ public final class OverrideOptions {
             case KUBERNETES_KEYS -> "write the keys of Kubernetes objects";
             case OUTDATED_ESCROW -> "rotate CAs without the store";
             case NEWER_SETTINGS -> "go back to older settings";
+            case LOST_KIT ->
+                    "write a recovery kit with new keys, which cannot open earlier backups";
         };
     }
 

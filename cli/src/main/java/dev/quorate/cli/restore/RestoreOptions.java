@@ -7,6 +7,7 @@ import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.wiring.Services;
+import dev.quorate.cli.command.KitInput;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.EtcdVersionOption;
@@ -162,12 +163,7 @@ final class RestoreOptions {
         for (var given : commandLine.getParseResult().matchedOptions()) {
             var name = given.longestName();
             options.putIfAbsent(
-                    name,
-                    given.arity().max() == 0
-                            ? List.of(name)
-                            : given.originalStringValues().stream()
-                                    .flatMap(value -> Stream.of(name, value))
-                                    .toList());
+                    name, given.arity().max() == 0 ? List.of(name) : KitInput.repeated(given));
         }
         options.keySet()
                 .removeAll(

@@ -19,7 +19,7 @@ class CertsSigningKeyCommandTest {
 
     @Test
     void writesAKitForTheKeyAndPrintsItsRecipients() throws IOException {
-        String printed = writeKit("key.pem", "s3://etcd-backups").expect(0).out();
+        String printed = writeKit("key.pem", "backups").expect(0).out();
 
         RecoveryKit kit = RecoveryKit.read(kit());
         assertThat(kit.fingerprint())
@@ -33,21 +33,22 @@ class CertsSigningKeyCommandTest {
 
     @Test
     void keepsTheKeyAndTheIdentitiesForAnotherStore() throws IOException {
-        String first = writeKit("key.pem", "s3://etcd-backups").expect(0).out();
+        String first = writeKit("key.pem", "backups").expect(0).out();
         String key = Files.readString(directory.resolve("key.pem"));
 
-        assertThat(writeKit("key.pem", "s3://moved").expect(0).out()).isEqualTo(first);
+        assertThat(writeKit("key.pem", "moved").expect(0).out()).isEqualTo(first);
 
         assertThat(directory.resolve("key.pem")).hasContent(key);
-        assertThat(RecoveryKit.read(kit()).store()).hasToString("s3://moved");
+        assertThat(RecoveryKit.read(kit()).store())
+                .hasToString("file://" + directory.resolve("moved"));
     }
 
     @Test
     void refusesTheKitOfAnotherKeyBeforeItCreatesOne() throws IOException {
-        writeKit("key.pem", "s3://etcd-backups").expect(0);
+        writeKit("key.pem", "backups").expect(0);
         String before = Files.readString(kit());
 
-        assertThat(writeKit("other.pem", "s3://etcd-backups").err())
+        assertThat(writeKit("other.pem", "backups").err())
                 .contains("the recovery kit of another cluster");
 
         assertThat(kit()).hasContent(before);
@@ -70,14 +71,14 @@ class CertsSigningKeyCommandTest {
         assertThat(key).doesNotExist();
     }
 
-    private Shell.Result writeKit(String key, String store) {
+    private Shell.Result writeKit(String key, String store) throws IOException {
         return shell().run(
                         "certs",
                         "signing-key",
                         "--to-file=" + directory.resolve(key),
                         "-c",
                         "prod",
-                        "--store=" + store,
+                        "--store=file://" + Files.createDirectories(directory.resolve(store)),
                         "--recovery-kit=" + kit());
     }
 

@@ -72,11 +72,12 @@ class PlatformsIT {
     private static void backUpAndRestore(Debian13 system) {
         startEtcd(system, "/root/original", 2379);
         system.succeed("etcdctl put key backed-up");
+        system.succeed("mkdir /root/store");
         // Adoption takes the first backup.
         system.succeed(
                 QUORATE
                         + "cluster adopt -c dev --endpoints http://127.0.0.1:2379 --recovery-kit"
-                        + " /root/kit --yes");
+                        + " /root/kit --store file:///root/store --yes");
         system.succeed("etcdctl put key later");
 
         system.succeed(

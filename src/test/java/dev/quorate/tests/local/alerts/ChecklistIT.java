@@ -115,7 +115,8 @@ class ChecklistIT {
 
     @Test
     void notesAnOutdatedKitUntilItIsUpdated() throws Exception {
-        quorate.create("prod", 1, "3.6.16");
+        String store = "--store=file://" + Files.createDirectory(directory.resolve("store"));
+        quorate.succeed("cluster", "create", "prod", "--local=1", "--etcd-version=3.6.16", store);
         var operator =
                 new ChecklistOperator(quorate, directory, Map.of("FILE", "prod.kit"), _ -> false);
         operator.follow("recovery kit");

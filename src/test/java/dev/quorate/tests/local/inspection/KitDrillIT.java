@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,6 +44,14 @@ class KitDrillIT {
         return quorate.run(command.split(" "));
     }
 
+    /// A kit needs a store outside the state directory.
+    private CreatedCluster create() throws IOException {
+        Path store = Files.createDirectory(root.resolve("store"));
+        run("cluster create -c dev --local 1 --etcd-version 3.6.16 --store file://" + store)
+                .expect(0);
+        return quorate.cluster("dev", "3.6.16");
+    }
+
     private Path issueKit() {
         Path kit = root.resolve("dev.kit");
         run("cluster apply -c dev --yes --recovery-kit " + kit).expect(0);
@@ -52,7 +61,7 @@ class KitDrillIT {
 
     @Test
     void drillsWithoutAStateAndNamesWhatTheKitCannotOpen() throws Exception {
-        quorate.create("dev", 1, "3.6.16").encrypt(root);
+        create().encrypt(root);
         String earlier = run("backup now -c dev -o json").expect(0).json().path("id").asString();
         String[] drill = {"dr", "drill", "--recovery-kit", issueKit().toString()};
         Path empty = root.resolve("empty");
@@ -67,7 +76,7 @@ class KitDrillIT {
         assertThat(empty.resolve("clusters")).doesNotExist();
         run("dr status -c dev").expect(3);
 
-        run("backup prune -c dev --keep 1 --window 0s --yes").expect(0);
+        run("backup prune -c dev --keep 1 --window 0s --confirm dev").expect(0);
         var recorded = run(String.join(" ", drill) + " -o json").expect(0).json();
         assertThat(recorded.path("passed").asBoolean()).isTrue();
         assertThat(recorded.at("/recoveryKit/opened").asInt()).isEqualTo(1);
@@ -93,7 +102,7 @@ class KitDrillIT {
 
     @Test
     void restoredClusterKnowsWhetherTheKitRecoversIt() throws Exception {
-        quorate.create("dev", 1, "3.6.16");
+        create();
         String restore = "restore run --latest --local 1 --yes --recovery-kit " + issueKit();
 
         assertThat(run(restore + " --as copy").expect(0).err())
@@ -109,7 +118,7 @@ class KitDrillIT {
 
     @Test
     void savedBackupIdentityEndsTheWarningOfAScheduledDrill() throws Exception {
-        CreatedCluster cluster = quorate.create("dev", 1, "3.6.16");
+        CreatedCluster cluster = create();
         Path kit = issueKit();
         Path spec = cluster.directory().resolve("cluster.yaml");
         Files.writeString(spec, Files.readString(spec) + "  drills: {cron: \"0 2 29 2 *\"}\n");

@@ -186,12 +186,14 @@ class EncryptedBackupIT {
           hosts:
             - {name: local-1, local: true, address: 127.0.0.1, clientPort: %d, peerPort: %d, dataDir: %s}
           backup:
+            store: "file://%s"
             encryption: {recipients: [%s]}
         """
                 .formatted(
                         TestPorts.free(),
                         TestPorts.free(),
                         quorate.stateRoot().resolve("data").resolve("encrypted").resolve("local-1"),
+                        Files.createDirectory(directory.resolve("store")),
                         recipient);
     }
 

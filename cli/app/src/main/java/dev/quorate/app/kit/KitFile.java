@@ -5,12 +5,16 @@ import dev.quorate.ErrorText;
 import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.RemedyRenderer;
+import dev.quorate.SafetyCheck;
 import dev.quorate.app.Clusters;
+import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -20,6 +24,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -27,10 +32,14 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /// The only writer of recovery kits. It replaces a file only if that is a kit with the same
-/// identities.
+/// identities. A kit that comes through a pipe is only read.
 final class KitFile implements KitUpdate {
     private final Clusters clusters;
+    private final KitReader reader;
+    private final NewKitCheck newKit;
+    private final InstantSource clock;
     private final Path file;
+    private final boolean pipe;
     private final String cluster;
     private final RecoveryKit.Keys keys;
 
@@ -48,6 +57,9 @@ final class KitFile implements KitUpdate {
     /// Whether the file was left as it is, because it is current.
     private boolean kept;
 
+    /// Why a kit from a pipe no longer recovers the cluster.
+    private Optional<String> outdatedPipe = Optional.empty();
+
     /// Why a command was given the kit.
     enum Purpose {
         /// To write it.
@@ -60,14 +72,19 @@ final class KitFile implements KitUpdate {
     /// @param ownKeys the signing keys with which an existing kit is one of this cluster
     KitFile(
             Clusters clusters,
-            Path file,
-            String cluster,
+            KitReader reader,
+            InstantSource clock,
+            NewKitCheck newKit,
             List<VerifyingKey> ownKeys,
             Purpose purpose)
             throws IOException {
         this.clusters = clusters;
-        this.file = file;
-        this.cluster = cluster;
+        this.reader = reader;
+        this.clock = clock;
+        this.newKit = newKit;
+        this.file = newKit.request().file();
+        this.pipe = RecoveryKit.isPipe(file);
+        this.cluster = newKit.cluster();
         this.purpose = purpose;
         this.earlier = existing();
         this.keys = earlier.map(RecoveryKit::keys).orElseGet(RecoveryKit.Keys::generate);
@@ -76,10 +93,39 @@ final class KitFile implements KitUpdate {
                 earlier.filter(kit -> kit.isComplete() && !own.contains(kit.fingerprint()))
                         .isPresent();
 
+        if (isNew()) {
+            newKit.requireNoKitInState();
+        }
+        if (!pipe) {
+            requireUsableDirectory();
+        } else if (earlier.filter(RecoveryKit::isComplete).isEmpty()) {
+            requireFile();
+        }
+    }
+
+    private void requireUsableDirectory() throws IOException {
+        if (!Files.isDirectory(directory())) {
+            throw unwritable("the directory %s does not exist".formatted(directory()));
+        }
         if (!isOnlyRead() && !Files.isWritable(directory())) {
             throw unwritable("permission denied in " + directory());
         }
         requireOutside(clusters.stateRoot(), "the state directory");
+    }
+
+    /// Refuses a pipe, for a command that is certain to change the kit.
+    void requireFile() {
+        if (pipe) {
+            throw ErrorCode.USAGE.error(
+                    "cannot update the recovery kit %s: it is a pipe".formatted(file),
+                    Remedy.check("save the kit in a file, and pass the name of that file"));
+        }
+    }
+
+    /// Returns whether nothing is encrypted for the keys yet. An interrupted command may have left
+    /// them in the file.
+    private boolean isNew() {
+        return earlier.filter(RecoveryKit::isComplete).isEmpty() && !newKit.isInUse(keys);
     }
 
     private Optional<RecoveryKit> existing() throws IOException {
@@ -91,20 +137,18 @@ final class KitFile implements KitUpdate {
             throw occupied(
                     "it is the recovery kit of cluster \"%s\"".formatted(kit.get().cluster()));
         }
-        if (!Files.isDirectory(directory())) {
-            throw unwritable("the directory %s does not exist".formatted(directory()));
-        }
         return kit;
     }
 
     /// Returns whether the command needs no write access, unless it outdates the kit.
     private boolean isOnlyRead() {
-        return purpose == Purpose.ADOPT && earlier.filter(RecoveryKit::isComplete).isPresent();
+        return pipe
+                || (purpose == Purpose.ADOPT
+                        && earlier.filter(RecoveryKit::isComplete).isPresent());
     }
 
     /// Returns whether the earlier kit recovers the next backup of the cluster in this state.
     boolean isCurrent() throws IOException {
-        var reader = new KitReader(clusters);
         return earlier.isPresent()
                 && reader.hasKeyOf(earlier.get())
                 && reader.whyOutdated(earlier.get()).isEmpty();
@@ -180,12 +224,30 @@ final class KitFile implements KitUpdate {
     }
 
     @Override
-    public <T> T around(ClusterSpec desired, NoticeListener notices, Change<T> change)
-            throws IOException, InterruptedException {
-        StoreAddress store = Stores.complete(clusters.managerState().storeOf(desired));
-        if (store.directory().isPresent()) {
+    public void check(ClusterSpec desired, NoticeListener notices) throws IOException {
+        check(storeOf(desired), notices);
+    }
+
+    /// See [KitUpdate#check].
+    void check(StoreAddress store, NoticeListener notices) throws IOException {
+        if (isNew()) {
+            newKit.require(store, notices);
+        }
+        if (!pipe && store.directory().isPresent()) {
             requireOutside(store.directory().get(), "the backup store");
         }
+    }
+
+    private StoreAddress storeOf(ClusterSpec spec) throws IOException {
+        return Stores.complete(clusters.managerState().storeOf(spec));
+    }
+
+    @Override
+    public <T> T around(ClusterSpec desired, NoticeListener notices, Change<T> change)
+            throws IOException, InterruptedException {
+        StoreAddress store = storeOf(desired);
+        // The command has shown the warnings before its prompt.
+        check(store, ProgressListener.NONE);
         if (!isOnlyRead()) {
             // An earlier kit is written too, so that a read-only file stops the command now.
             write(earlier.isPresent() ? earlier.get() : kit("", store), desired);
@@ -225,8 +287,7 @@ final class KitFile implements KitUpdate {
         }
         ClusterSpec spec = manager.spec(state.get());
         VerifyingKey key = state.get().openPki().signer().verifyingKey();
-        if (!protect(spec).equals(spec)
-                || (foreign && !new KitReader(clusters).hasKeyOf(earlier.orElseThrow()))) {
+        if (!protect(spec).equals(spec) || (foreign && !reader.hasKeyOf(earlier.orElseThrow()))) {
             return;
         }
         kept = isOnlyRead() && isCurrent();
@@ -234,7 +295,11 @@ final class KitFile implements KitUpdate {
             KitRecord.file(state.get()).write(KitRecord.of(earlier.orElseThrow()));
             return;
         }
-        RecoveryKit kit = kit(key.fingerprint(), Stores.complete(manager.storeOf(spec)));
+        if (pipe) {
+            outdatedPipe = reader.whyOutdated(earlier.orElseThrow());
+            return;
+        }
+        RecoveryKit kit = kit(key.fingerprint(), storeOf(spec));
         try {
             write(kit, spec);
         } catch (OperatorException unwritten) {
@@ -246,7 +311,18 @@ final class KitFile implements KitUpdate {
                                     .comment("once the file is writable"));
         }
         KitRecord.file(state.get()).write(KitRecord.of(kit));
+        if (written.isEmpty() && isNew() && newKit.isOverridden()) {
+            recordOverride(state.get());
+        }
         written = Optional.of(kit);
+    }
+
+    private void recordOverride(StoredClusterState state) throws IOException {
+        RecoveryKits.Request request = newKit.request();
+        String text =
+                "wrote a recovery kit with new keys (override %s: %s)"
+                        .formatted(SafetyCheck.LOST_KIT, request.lost().orElseThrow());
+        state.append(ClusterEvent.of(clock.instant(), "recovery-kit", text, request.user()));
     }
 
     private RecoveryKit kit(String fingerprint, StoreAddress store) throws IOException {
@@ -304,7 +380,10 @@ final class KitFile implements KitUpdate {
         notices.note(
                 "Kit        %s (%s)"
                         .formatted(file, exists() ? "existing; keeps its keys" : "new"));
-        if (!earlierRecipients.isEmpty() && !earlierRecipients.contains(keys.backupRecipient())) {
+        // With the override, the check names the backups.
+        if (!earlierRecipients.isEmpty()
+                && !earlierRecipients.contains(keys.backupRecipient())
+                && !(isNew() && newKit.isOverridden())) {
             notices.warning(
                     "%s has new keys, and cannot open the existing backups; keep the earlier kit or identity too"
                             .formatted(file));
@@ -313,7 +392,13 @@ final class KitFile implements KitUpdate {
 
     @Override
     public void report(NoticeListener notices) {
-        if (kept) {
+        if (outdatedPipe.isPresent()) {
+            notices.warning(
+                    "the recovery kit is outdated, and cannot be updated through a pipe: "
+                            + outdatedPipe.get());
+            notices.next(RecoveryKits.refresh(cluster));
+        }
+        if (kept && !pipe) {
             notices.note(
                     "Recovery kit %s is unchanged. It gives full control of the cluster: move it off this machine."
                             .formatted(file));
@@ -358,6 +443,6 @@ final class KitFile implements KitUpdate {
 
     @Override
     public List<String> arguments() {
-        return List.of("--recovery-kit", file.toString());
+        return pipe ? RemedyRenderer.UNKNOWN_KIT : List.of("--recovery-kit", file.toString());
     }
 }

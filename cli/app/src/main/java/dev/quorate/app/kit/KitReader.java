@@ -89,7 +89,10 @@ public final class KitReader {
 
     /// Returns whether a file is a recovery kit, which is also a valid identity file.
     public static boolean isKit(Path file) throws IOException {
-        return RecoveryKit.find(file).isPresent();
+        // The reader of identity files reports any other file.
+        return Files.isRegularFile(file)
+                && Files.isReadable(file)
+                && RecoveryKit.find(file).isPresent();
     }
 
     /// Returns the record of a cluster's kit: from the state, or else of the kit that a command was

@@ -73,7 +73,7 @@ public record KitRecord(
     }
 
     /// Returns false for the record that a restored cluster with a new key has inherited.
-    private boolean isOf(StoredClusterState state) throws IOException {
+    boolean isOf(StoredClusterState state) throws IOException {
         return state.openPki().signer().verifyingKey().andPredecessors().stream()
                 .anyMatch(key -> key.fingerprint().equals(fingerprint));
     }

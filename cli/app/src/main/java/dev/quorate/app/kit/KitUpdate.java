@@ -34,6 +34,10 @@ public interface KitUpdate {
     /// Fails if this state lacks the kit's key, for a command that takes nothing over.
     default void requireOwn() {}
 
+    /// Refuses a kit that must not be written for a spec, before the confirmation. [#around] checks
+    /// again.
+    default void check(ClusterSpec desired, NoticeListener notices) throws IOException {}
+
     /// Runs a change. Before it, the identities are synced to the kit, because the change may
     /// encrypt for them. After it, even after a failure, the kit gets the signing key and the store
     /// that are then in force.

@@ -1,6 +1,7 @@
 package dev.quorate.app.kit;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.ErrorText;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
@@ -8,8 +9,11 @@ import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -23,6 +27,9 @@ import java.util.regex.Pattern;
 /// The content of a recovery kit. The file is an age identity file whose comments say where the
 /// backups are and which key signs them. `docs/reference/formats.md` has the layout.
 public final class RecoveryKit {
+    static final Remedy COPY_THE_KIT =
+            Remedy.check("copy the kit to this machine, and pass its path");
+
     private static final String FORMAT = "1";
     private static final Pattern SETTING = Pattern.compile("# ([a-z0-9-]+): (.+)");
 
@@ -89,18 +96,31 @@ public final class RecoveryKit {
         return kit;
     }
 
-    /// Returns the kit in a file, even an incomplete one, or empty for any other content.
+    /// Returns whether a path is a pipe or a descriptor of this process. A kit there can be read
+    /// only once, and not be written.
+    public static boolean isPipe(Path file) {
+        if (file.startsWith("/dev/stdin") || file.startsWith("/dev/fd")) {
+            return true;
+        }
+        return Files.exists(file) && !Files.isRegularFile(file) && !Files.isDirectory(file);
+    }
+
+    /// Returns the kit in a file, even an incomplete one. Returns empty for any other content, and
+    /// if the file does not exist.
+    ///
+    /// @throws OperatorException (bad input) if the file cannot be read, or has a damaged kit
     static Optional<RecoveryKit> find(Path file) throws IOException {
         if (AgeIdentities.isKey(file.toString())) {
             throw ErrorCode.USAGE.error(
                     "a recovery kit must be the name of a file, not its content",
                     Remedy.check("save the kit in a file, and pass the name of that file"));
         }
-        if (!Files.isRegularFile(file) || Files.size(file) > AgeIdentities.FILE_BYTES_MAX) {
+        Optional<byte[]> content = readContent(file);
+        if (content.isEmpty() || content.get().length > AgeIdentities.FILE_BYTES_MAX) {
             return Optional.empty();
         }
         List<String> lines =
-                new String(Files.readAllBytes(file), StandardCharsets.UTF_8)
+                new String(content.get(), StandardCharsets.UTF_8)
                         .lines()
                         .map(String::strip)
                         .toList();
@@ -122,6 +142,46 @@ public final class RecoveryKit {
                             .formatted(file, Text.printable(String.valueOf(damaged.getMessage()))),
                     Remedy.check("use another copy of the kit"));
         }
+    }
+
+    /// Returns empty if the file does not exist.
+    private static Optional<byte[]> readContent(Path file) {
+        byte[] content;
+        try (InputStream in = Files.newInputStream(file)) {
+            content = in.readNBytes(AgeIdentities.FILE_BYTES_MAX + 1);
+        } catch (NoSuchFileException _) {
+            if (isPipe(file)) {
+                throw unreadable(
+                        file,
+                        "the pipe is closed",
+                        Remedy.check(
+                                "sudo keeps only the standard input, so send the kit there, and"
+                                        + " pass --recovery-kit /dev/stdin"));
+            }
+            if (Files.isSymbolicLink(file)) {
+                throw unreadable(file, "it is a link to a missing file", COPY_THE_KIT);
+            }
+            return Optional.empty();
+        } catch (AccessDeniedException _) {
+            throw unreadable(
+                    file,
+                    "permission denied for user " + System.getProperty("user.name"),
+                    Remedy.check("make the file readable for this user").or(Remedy.repeatAsRoot()));
+        } catch (IOException failed) {
+            throw unreadable(file, ErrorText.of(failed), COPY_THE_KIT);
+        }
+        if (content.length == 0 && isPipe(file)) {
+            throw unreadable(
+                    file,
+                    "the pipe is empty",
+                    Remedy.check("check the command that sends the kit"));
+        }
+        return Optional.of(content);
+    }
+
+    private static OperatorException unreadable(Path file, String cause, Remedy remedy) {
+        return ErrorCode.CREDENTIALS_INVALID.error(
+                "cannot read the recovery kit %s: %s".formatted(file, cause), remedy);
     }
 
     private static RecoveryKit parse(Map<String, String> settings, List<String> lines) {
@@ -169,10 +229,9 @@ public final class RecoveryKit {
     }
 
     private static OperatorException notAKit(Path file) {
-        if (!Files.exists(file)) {
+        if (Files.notExists(file)) {
             return ErrorCode.CREDENTIALS_INVALID.error(
-                    "the recovery kit %s does not exist".formatted(file),
-                    Remedy.check("copy the kit to this machine, and pass its path"));
+                    "the recovery kit %s does not exist".formatted(file), COPY_THE_KIT);
         }
         return ErrorCode.CREDENTIALS_INVALID.error(
                 "%s is not a recovery kit".formatted(file),

@@ -6,6 +6,8 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.app.Clusters;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
@@ -21,27 +23,42 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
 /// Decides whether a command may write a recovery kit to a file, and reports kits that have become
 /// outdated.
 ///
-/// A file that does not exist becomes a kit with new identities. An existing kit of the cluster
-/// keeps its identities. Each method refuses any other file as bad input, and writes nothing.
+/// A file that does not exist becomes a kit with new identities, if [NewKitCheck] allows that. An
+/// existing kit of the cluster keeps its identities. Each method refuses any other file as bad
+/// input, and writes nothing.
 public final class RecoveryKits {
     /// The warning for every command that is told of a leak.
     public static final String UNSAFE_AFTER_LEAK =
             "every earlier recovery kit of this cluster is unsafe, because it trusts what the"
                 + " leaked key signs. If a kit itself may have leaked, its holder can read each new"
-                + " key from the escrow: write a new kit to another file, remove the old recipients"
-                + " from the spec, and rotate the signing key after that";
+                + " key from the escrow: write a new kit to another file with --override lost-kit,"
+                + " remove the old recipients from the spec, and rotate the signing key after that";
 
     private final Clusters clusters;
+    private final KitReader reader;
+    private final StoreOpener stores;
+    private final InstantSource clock;
 
-    public RecoveryKits(Clusters clusters) {
+    public RecoveryKits(
+            Clusters clusters, KitReader reader, StoreOpener stores, InstantSource clock) {
         this.clusters = clusters;
+        this.reader = reader;
+        this.stores = stores;
+        this.clock = clock;
     }
+
+    /// The kit that a command was given.
+    ///
+    /// @param lost the operator's reason for replacing an earlier kit
+    /// @param user is recorded in the history, with that reason
+    public record Request(Path file, Optional<String> lost, String user) {}
 
     /// Returns the command that writes a cluster's kit, or updates it if the file is one.
     public static Remedy issue(String cluster) {
@@ -59,7 +76,11 @@ public final class RecoveryKits {
 
     /// Plans the kit of a cluster that exists or is being created. The kit of a destroyed cluster
     /// is refused, because it is the only way to that cluster's backups.
-    public KitUpdate forCluster(Path file, String name) throws IOException {
+    public KitUpdate forCluster(Request request, String name) throws IOException {
+        return ofCluster(request, name);
+    }
+
+    private KitFile ofCluster(Request request, String name) throws IOException {
         Optional<StoredClusterState> state = clusters.managerState().cluster(name);
         boolean exists =
                 state.isPresent() && state.get().record().state() != ClusterRecord.State.DESTROYED;
@@ -69,25 +90,47 @@ public final class RecoveryKits {
         var kit =
                 new KitFile(
                         clusters,
-                        file,
-                        name,
+                        reader,
+                        clock,
+                        newKit(request, name, clusters.registry().readableSpec(name)),
                         exists ? keysOf(state.get()) : List.of(),
                         KitFile.Purpose.WRITE);
         kit.requireOwn();
         return kit;
     }
 
+    /// @param stored the spec of the cluster in this state, if the command continues it
+    private NewKitCheck newKit(Request request, String name, Optional<ClusterSpec> stored)
+            throws IOException {
+        Optional<NewKitCheck.Registered> registered = Optional.empty();
+        if (stored.isPresent()) {
+            ManagerState manager = clusters.managerState();
+            registered =
+                    Optional.of(
+                            new NewKitCheck.Registered(
+                                    manager.clusterDirectory(name),
+                                    stored.get(),
+                                    Stores.complete(manager.storeOf(stored.get()))));
+        }
+        return new NewKitCheck(request, name, registered, clusters.stateRoot(), stores);
+    }
+
     /// Plans the kit of an adoption. A kit with another signing key makes the adoption a takeover
     /// of that key's backups.
     ///
     /// @param replacesKey whether that takeover creates a new signing key
-    public KitUpdate forAdoption(Path file, String name, boolean replacesKey) throws IOException {
+    public KitUpdate forAdoption(Request request, String name, boolean replacesKey)
+            throws IOException {
         List<VerifyingKey> ownKeys = List.of();
         if (clusters.registry().adoptedBefore(name).isPresent()) {
             ownKeys = keysOf(clusters.managerState().clusterDirectory(name));
         }
         KitFile.Purpose purpose = replacesKey ? KitFile.Purpose.WRITE : KitFile.Purpose.ADOPT;
-        var kit = new KitFile(clusters, file, name, ownKeys, purpose);
+        NewKitCheck newKit = newKit(request, name, clusters.registry().lastAdoptedSpec(name));
+        var kit = new KitFile(clusters, reader, clock, newKit, ownKeys, purpose);
+        if (replacesKey) {
+            kit.requireFile();
+        }
         if (clusters.registry().adoptedSpec(name).isPresent()
                 && (replacesKey || !kit.isCurrent())) {
             requireOwnSettings(name);
@@ -98,7 +141,8 @@ public final class RecoveryKits {
     /// Plans the update of a kit for which the cluster already encrypts, by a command that changes
     /// no settings.
     public KitUpdate forNewSigningKey(Path file, Cluster cluster) throws IOException {
-        KitUpdate update = forCluster(file, cluster.name());
+        KitFile update = ofCluster(new Request(file, Optional.empty(), ""), cluster.name());
+        update.requireFile();
         if (!update.protect(cluster.spec()).equals(cluster.spec())) {
             throw ErrorCode.USAGE.error(
                     "%s is not a recovery kit for which cluster \"%s\" encrypts"
@@ -142,14 +186,21 @@ public final class RecoveryKits {
     ///
     /// @param store a complete address
     public PodKit writeForPod(
-            Path file, String name, StoreAddress store, Path keyFile, NoticeListener notices)
+            Request request, String name, StoreAddress store, Path keyFile, NoticeListener notices)
             throws IOException {
         boolean hasKey = Files.exists(keyFile, LinkOption.NOFOLLOW_LINKS);
         SigningKey key = hasKey ? SigningKey.loadGiven(keyFile) : SigningKey.create();
         var update =
                 new KitFile(
-                        clusters, file, name, List.of(key.verifyingKey()), KitFile.Purpose.WRITE);
+                        clusters,
+                        reader,
+                        clock,
+                        newKit(request, name, Optional.empty()),
+                        List.of(key.verifyingKey()),
+                        KitFile.Purpose.WRITE);
         update.requireOwn();
+        update.requireFile();
+        update.check(store, notices);
         if (!hasKey) {
             key.save(keyFile);
             notices.note("Wrote a signing key to %s. Keep the file secret.".formatted(keyFile));

@@ -206,7 +206,7 @@ public final class Services {
     }
 
     public RecoveryKits kits() {
-        return new RecoveryKits(clusters);
+        return new RecoveryKits(clusters, kitReader(), ports.stores(), clock());
     }
 
     public AdoptionService adoption() {

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 class RecoveryKitTest {
@@ -62,6 +63,28 @@ class RecoveryKitTest {
 
         assertThat(AgeIdentities.read(file(kit.backupIdentities())).recipients().texts())
                 .containsExactly(keys.backupRecipient());
+    }
+
+    @Test
+    void fileThatCannotBeReadIsReportedWithTheCause() throws IOException {
+        Path link = Files.createSymbolicLink(directory.resolve("link"), directory.resolve("gone"));
+        Map<Path, String> causes =
+                Map.of(
+                        directory,
+                        "Is a directory",
+                        file("").resolve("below"),
+                        "Not a directory",
+                        link,
+                        "a link to a missing file",
+                        Path.of("/dev/null"),
+                        "the pipe is empty",
+                        Path.of("/dev/fd/9999"),
+                        "the pipe is closed");
+
+        causes.forEach((file, cause) ->
+                assertThatThrownBy(() -> RecoveryKit.read(file))
+                        .isInstanceOf(OperatorException.class)
+                        .hasMessageContainingAll("cannot read the recovery kit " + file, cause));
     }
 
     @Test
