@@ -70,7 +70,8 @@ import java.util.stream.Collectors;
                 + " store first, and ends with a verified backup. If the command is interrupted,"
                 + " run it again to resume.",
             "With --ssh, 3 servers get a member, or 5 if there are that many, and the others are"
-                + " spares. Unknown host keys are shown and need confirmation; nothing else does.",
+                + " spares. Unknown host keys are shown and need confirmation; nothing else does."
+                + " --yes does not confirm them, so a script runs `host trust --ssh` first.",
             "The name has up to 57 lowercase letters, digits and hyphens. It is optional with -f.",
             "A spec with an `external` section adopts an existing cluster instead, like `cluster"
                     + " adopt`."

@@ -1,6 +1,8 @@
 package dev.quorate.cli.host;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.app.host.HostTrust;
 import dev.quorate.cli.command.Terminal;
@@ -20,27 +22,41 @@ public record HostKeyPrompt(Terminal terminal, ConfirmOptions options, HostTrust
     /// @param summary a line that says what was recorded
     record Answer(List<HostTrust.Item> items, String summary) {}
 
-    /// Asks for the unknown keys, if there are any. A dry run only shows them.
+    /// Asks for the unknown keys, if there are any. A dry run only shows them. `--yes` is no
+    /// answer, because a script must not trust a host in passing. It runs `host trust` first.
     ///
     /// @throws OperatorException if a key has changed, a host is unreachable, or the operator does
     ///   not confirm
     public void trustUnknownKeys() throws IOException, InterruptedException {
-        List<HostTrust.Item> items = trust.scan(/* replace= */ List.of());
+        List<HostTrust.Item> items = trust.scan();
         Optional<OperatorException> unreachable = HostTrust.unreachable(items);
         if (unreachable.isPresent()) {
             throw unreachable.get().withUnchanged("Nothing was changed.");
         }
-        List<HostTrust.Item> unknown = HostTrust.pending(items);
+        List<HostTrust.Item> unknown = HostTrust.pending(items, /* replace= */ List.of());
         if (unknown.isEmpty()) {
             return;
         }
         table(unknown).forEach(terminal::note);
-        if (!options.dryRun) {
-            terminal.note(
-                    "Compare each with the server's console: ssh-keygen -lf"
-                            + " /etc/ssh/ssh_host_ed25519_key.pub");
-            terminal.note(recordPending(unknown).summary());
+        if (options.dryRun) {
+            return;
         }
+
+        terminal.note(
+                "Compare each with the server's console: ssh-keygen -lf"
+                        + " /etc/ssh/ssh_host_ed25519_key.pub");
+        String problem =
+                Text.count(unknown.size(), "host key is", "host keys are") + " not trusted";
+        Remedy trustFirst = trust.command().then(Remedy.RETRY);
+        if (options.yes) {
+            throw ErrorCode.SSH_HOST_KEY_UNKNOWN.error(
+                    problem + ", and --yes confirms a host key only in host trust", trustFirst);
+        }
+        if (!terminal.isInteractive(options)) {
+            throw ErrorCode.UNCONFIRMED.error(
+                    problem + ", and the session is not interactive", trustFirst);
+        }
+        terminal.note(recordPending(unknown, /* replace= */ List.of()).summary());
     }
 
     static List<String> table(List<HostTrust.Item> items) {
@@ -55,9 +71,10 @@ public record HostKeyPrompt(Terminal terminal, ConfirmOptions options, HostTrust
         return table.lines();
     }
 
-    /// Confirms and records the new and changed keys, unless this is a dry run.
-    Answer recordPending(List<HostTrust.Item> items) throws IOException, InterruptedException {
-        List<HostTrust.Item> pending = HostTrust.pending(items);
+    /// Confirms and records the [HostTrust#pending] keys, unless this is a dry run.
+    Answer recordPending(List<HostTrust.Item> items, List<String> replace)
+            throws IOException, InterruptedException {
+        List<HostTrust.Item> pending = HostTrust.pending(items, replace);
         if (pending.isEmpty() || options.dryRun) {
             return new Answer(items, "Nothing was changed.");
         }
@@ -65,6 +82,6 @@ public record HostKeyPrompt(Terminal terminal, ConfirmOptions options, HostTrust
         terminal.confirm(options, "Trust " + keys);
         String files =
                 String.join(", ", pending.stream().map(HostTrust.Item::file).distinct().toList());
-        return new Answer(trust.record(items), "Recorded %s in %s".formatted(keys, files));
+        return new Answer(trust.record(items, replace), "Recorded %s in %s".formatted(keys, files));
     }
 }

@@ -1,5 +1,7 @@
 package dev.quorate.cli.host;
 
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.app.ResultJson.Items;
 import dev.quorate.app.host.HostTrust;
 import dev.quorate.app.host.Servers;
@@ -25,7 +27,8 @@ import java.util.Optional;
             "Compare each fingerprint with the output of `ssh-keygen -lf"
                 + " /etc/ssh/ssh_host_ed25519_key.pub` on the server's console. Keys are recorded"
                 + " in the spec's ssh.knownHosts, or else in the state directory.",
-            "Exits with 15 if a key has changed or a host is unreachable."
+            "Exits with 15 if a key has changed or a host is unreachable. With --replace, that is"
+                    + " only a warning for the hosts that it does not name."
         },
         footer = {
             "  quorate host trust -c prod",
@@ -67,16 +70,30 @@ public final class HostTrustCommand extends ChangeCommand {
         var terminal = terminal();
         var trust = trust();
         var prompt = new HostKeyPrompt(terminal, change, trust);
-        var items = trust.scan(replace);
+        var items = replace.isEmpty() ? trust.scan() : trust.scanToReplace(replace);
         HostKeyPrompt.table(items)
                 .forEach(output.format.document() ? terminal::note : terminal::data);
-        HostKeyPrompt.Answer answer = prompt.recordPending(items);
+        HostKeyPrompt.Answer answer = prompt.recordPending(items, replace);
         terminal.print(
                 new Items<>(answer.items()), output.format, _ -> terminal.data(answer.summary()));
-        var unreachable = HostTrust.unreachable(items);
+
+        List<HostTrust.Item> others = items.stream().filter(item -> !isSelected(item)).toList();
+        trust.changed(others).ifPresent(this::warn);
+        HostTrust.unreachable(others).ifPresent(this::warn);
+        var unreachable = HostTrust.unreachable(items.stream().filter(this::isSelected).toList());
         if (unreachable.isPresent()) {
             throw new AfterOutputException(unreachable.get());
         }
         return ExitCode.DONE;
+    }
+
+    /// Returns whether a problem of this host fails the command.
+    private boolean isSelected(HostTrust.Item item) {
+        return replace.isEmpty() || replace.contains(item.host());
+    }
+
+    private void warn(OperatorException ofOtherHosts) {
+        ofOtherHosts.problem().lines().map(Text::printable).forEach(terminal()::warning);
+        terminal().next(ofOtherHosts.remedy());
     }
 }

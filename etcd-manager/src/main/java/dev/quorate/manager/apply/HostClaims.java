@@ -2,10 +2,13 @@ package dev.quorate.manager.apply;
 
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
+import dev.quorate.Remedy;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.host.fence.ObservedToken;
+import dev.quorate.manager.host.ssh.ChangedHostKeys;
+import dev.quorate.manager.host.ssh.SshException;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.spec.HostSpec;
 
@@ -20,7 +23,17 @@ public record HostClaims(List<HostSpec> targets, Tokens access, FanOut fanOut) {
     private static final Duration INSPECTION_MAX = Duration.ofSeconds(10);
 
     /// @param token empty if the host has none, or if there is a problem
-    public record Reply(String host, Optional<ObservedToken> token, Optional<Problem> problem) {
+    /// @param replaceKey the command that replaces the host's SSH key, if that has changed
+    public record Reply(
+            String host,
+            Optional<ObservedToken> token,
+            Optional<Problem> problem,
+            Optional<Remedy> replaceKey) {
+        private static Reply failed(HostSpec host, String problem, Optional<Remedy> replaceKey) {
+            return new Reply(
+                    host.name(), Optional.empty(), Optional.of(new Problem(problem)), replaceKey);
+        }
+
         /// Describes a failure of [HostClaims#claim].
         public String unclaimed() {
             return "host %s accepts the earlier manager until this one reaches it: %s"
@@ -77,6 +90,25 @@ public record HostClaims(List<HostSpec> targets, Tokens access, FanOut fanOut) {
         return replies.stream().flatMap(reply -> reply.token().stream()).toList();
     }
 
+    /// Describes all hosts whose SSH key has changed, as in `hosts h1, h2: ...`.
+    public static Optional<String> changedKeys(List<Reply> replies) {
+        List<Reply> changed =
+                replies.stream().filter(reply -> reply.replaceKey().isPresent()).toList();
+        if (changed.isEmpty()) {
+            return Optional.empty();
+        }
+
+        Remedy replaceAll =
+                ChangedHostKeys.joined(
+                        changed.stream().flatMap(reply -> reply.replaceKey().stream()).toList());
+        return Optional.of(
+                "%s %s: the SSH host key has changed, so this manager cannot take over there; run: %s"
+                        .formatted(
+                                changed.size() == 1 ? "host" : "hosts",
+                                String.join(", ", changed.stream().map(Reply::host).toList()),
+                                replaceAll.text()));
+    }
+
     private List<Reply> onAll(Call call) throws InterruptedException {
         List<Reply> replies = fanOut.map(targets, host -> ask(host, call));
         if (Thread.interrupted()) {
@@ -90,16 +122,22 @@ public record HostClaims(List<HostSpec> targets, Tokens access, FanOut fanOut) {
             return new Reply(
                     host.name(),
                     call.on(host).map(token -> ObservedToken.onHost(host.name(), token)),
-                    Optional.empty());
-        } catch (IOException | OperatorException failed) {
-            return new Reply(
-                    host.name(),
                     Optional.empty(),
-                    Optional.of(new Problem(String.valueOf(failed.getMessage()))));
+                    Optional.empty());
+        } catch (SshException failed) {
+            return Reply.failed(
+                    host, String.valueOf(failed.getMessage()), replaceKey(failed.error()));
+        } catch (OperatorException failed) {
+            return Reply.failed(host, String.valueOf(failed.getMessage()), replaceKey(failed));
+        } catch (IOException failed) {
+            return Reply.failed(host, String.valueOf(failed.getMessage()), Optional.empty());
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
-            return new Reply(
-                    host.name(), Optional.empty(), Optional.of(new Problem("interrupted")));
+            return Reply.failed(host, "interrupted", Optional.empty());
         }
+    }
+
+    private static Optional<Remedy> replaceKey(OperatorException failed) {
+        return Optional.of(failed.remedy()).filter(ChangedHostKeys::isRemedy);
     }
 }

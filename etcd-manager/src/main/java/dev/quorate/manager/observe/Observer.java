@@ -9,6 +9,7 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.MemberRecord;
+import dev.quorate.manager.host.ssh.ChangedHostKeys;
 import dev.quorate.manager.host.ssh.SshException;
 import dev.quorate.manager.observe.HostView.Data;
 import dev.quorate.manager.observe.HostView.ExitCause;
@@ -30,6 +31,7 @@ import java.net.ConnectException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
@@ -175,7 +177,31 @@ public final class Observer {
             views.add(silent && purpose != Purpose.STATUS ? silence.confirm(at, resolved) : at);
         }
         views.replaceAll(markCorrupt);
-        return new ClusterView(clock.instant(), membership, views);
+        return new ClusterView(clock.instant(), membership, withOneRemedyForChangedKeys(views));
+    }
+
+    /// Gives each host whose SSH key has changed the command that replaces all changed keys.
+    private static List<HostView> withOneRemedyForChangedKeys(List<HostView> hosts) {
+        List<HostView> changed =
+                hosts.stream()
+                        .filter(host ->
+                                host.sshRemedy().filter(ChangedHostKeys::isRemedy).isPresent())
+                        .toList();
+        if (changed.isEmpty()) {
+            return hosts;
+        }
+
+        Remedy replaceAll =
+                ChangedHostKeys.joined(
+                        changed.stream().flatMap(host -> host.sshRemedy().stream()).toList());
+        var result = new ArrayList<>(hosts);
+        for (HostView host : changed) {
+            var cause =
+                    new ExitCause(
+                            false, false, false, host.inspectionError(), Optional.of(replaceAll));
+            result.set(hosts.indexOf(host), host.withExitCause(cause));
+        }
+        return result;
     }
 
     /// Checks which cluster a responding etcd belongs to. A host without a record, such as a spare,

@@ -47,10 +47,14 @@ class KubeadmOtherAddressesIT {
             String export =
                     "backup export-files --yes --recovery-kit %s --ssh-key %s --to-node %s@"
                             .formatted(kit, kubernetes.hosts().identityFile(), TestHosts.USER);
+            run(next, "host trust --yes --ssh " + old.address()).expect(0);
             run(next, export + old.address()).expectRefusal(6, "already belongs to a cluster");
             TestHost node = kubernetes.addEmptyHost();
             old.kill();
             run(next, export + node.address() + " --dry-run").expectRefusal(15, "host trust --ssh");
+            String trust = "host trust --ssh %s@%s".formatted(TestHosts.USER, node.address());
+            run(next, export + node.address()).expectRefusal(15, trust);
+            run(next, trust + " --yes").expect(0);
 
             CommandRun exported = run(next, export + node.address()).expect(0);
             List<String> blocks = blocks(exported.out());

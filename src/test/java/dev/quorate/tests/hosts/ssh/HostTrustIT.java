@@ -4,17 +4,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.tests.hosts.servers.Fleet;
 import dev.quorate.tests.support.Directories;
+import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
 
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.stream.IntStream;
 
 /// Records and replaces host keys.
 class HostTrustIT {
@@ -83,8 +86,8 @@ class HostTrustIT {
                 .doesNotContain("member replace");
         quorate.run("host", "trust", "-c", "prod", "--yes")
                 .expectRefusal(15, old, fingerprint(2), remedy);
-        quorate.run("host", "trust", "-c", "prod", "--replace", "h1", "--yes")
-                .expectRefusal(15, remedy);
+        assertThat(quorate.succeed("host", "trust", "-c", "prod", "--replace", "h1", "--yes").err())
+                .contains(fingerprint(2), remedy);
         quorate.run("host", "trust", "-c", "prod", "--replace", "h9", "--yes")
                 .expectRefusal(5, "h9");
         quorate.run("member", "logs", "h2", "-c", "prod")
@@ -96,6 +99,45 @@ class HostTrustIT {
         quorate.succeed("host", "trust", "-c", "prod", "--replace", "h2", "--yes");
         assertThat(Files.readAllLines(recorded)).hasSize(3);
         quorate.succeed("member", "replace", "prod-2", "-c", "prod", "--yes");
+    }
+
+    @Test
+    void namesAllReinstalledServersTogetherAndRecordsEachThatIsNamed(@TempDir Path directory)
+            throws Exception {
+        Path store = Files.createDirectory(directory.resolve("store"));
+        String kit = directory.resolve("prod.kit").toString();
+        var file =
+                Fleet.file(
+                        quorate,
+                        untrusted(3) + "  backup: {store: \"file://%s\"}\n".formatted(store));
+        quorate.succeed("host", "trust", "-f", file, "--yes");
+        quorate.succeed("cluster", "create", "-f", file, "--recovery-kit", kit);
+        IntStream.rangeClosed(1, 3).parallel().forEach(number -> fleet.host(number).wipe());
+        var replaceAll = "quorate host trust -c prod --replace h1 --replace h2 --replace h3";
+
+        assertThat(quorate.run("cluster", "status", "prod").err()).contains("Next: " + replaceAll);
+        quorate.run("dr", "recover-quorum", "-c", "prod", "--recovery-kit", kit, "--dry-run")
+                .expectRefusal(15, replaceAll);
+
+        var next = new InProcessCli(directory.resolve("next"));
+        var recovered = next.succeed("dr", "recover-manager", "--recovery-kit", kit, "--yes");
+        assertThat(recovered.err().lines())
+                .filteredOn(line -> line.startsWith("warning:") && line.contains(" host"))
+                .singleElement()
+                .asString()
+                .contains("hosts h1, h2, h3");
+        assertThat(recovered.err()).containsIgnoringWhitespaces("run: " + replaceAll);
+
+        fleet.host(3).succeed("systemctl stop ssh");
+        var first = next.succeed("host", "trust", "-c", "prod", "--replace", "h1", "--yes");
+        fleet.host(3).succeed("systemctl start ssh");
+        assertThat(first.out()).contains("Recorded 1 host key");
+        assertThat(first.err())
+                .contains("quorate host trust -c prod --replace h2 ", "connection refused");
+        assertThat(next.run("cluster", "status", "prod").err())
+                .contains("quorate host trust -c prod --replace h2 --replace h3");
+        next.succeed("host", "trust", "-c", "prod", "--replace", "h2", "--replace", "h3", "--yes");
+        next.succeed("host", "trust", "-c", "prod");
     }
 
     @Test

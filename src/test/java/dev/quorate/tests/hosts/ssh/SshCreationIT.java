@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.tests.hosts.servers.Fleet;
 import dev.quorate.tests.support.ChecklistOperator;
 import dev.quorate.tests.support.CommandRun;
+import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
 
 import org.junit.jupiter.api.Test;
@@ -40,16 +41,23 @@ class SshCreationIT {
                                 "ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub | cut -d ' ' -f"
                                         + " 2");
 
-        run(create).expectRefusal(7, fingerprint, "not interactive");
-        run(create + " --dry-run --yes")
-                .expectRefusal(15, fingerprint, "quorate host trust --ssh " + servers);
+        String trust = "quorate host trust --ssh " + servers;
+        run(create).expectRefusal(7, fingerprint, "not interactive", trust);
+        run(create + " --yes").expectRefusal(15, fingerprint, trust);
+        // On a terminal, --yes is no answer either.
+        var onTerminal = new InProcessCli(quorate.stateRoot());
+        onTerminal.confirming("prod", (create + " --yes").split(" ")).expectRefusal(15, trust);
+        String adopt = "cluster adopt -c prod --yes --ssh " + servers;
+        onTerminal.confirming("prod", adopt.split(" ")).expectRefusal(15, trust);
+        run(create + " --dry-run --yes").expectRefusal(15, fingerprint, trust);
         assertThat(run(create + "/missing --yes").expectRefusal(11, "missing").err())
                 .doesNotContain(fingerprint);
         assertThat(known).doesNotExist();
 
         // The spare is checked too.
         fleet.host(4).succeed("mkdir -p /var/lib/etcd/prod/member");
-        run(create + " --yes")
+        onTerminal
+                .confirming("prod", create.split(" "))
                 .expectRefusal(
                         6,
                         "Recorded 4 host keys",

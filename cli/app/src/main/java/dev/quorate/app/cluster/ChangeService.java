@@ -23,6 +23,7 @@ import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.control.OperationReport;
+import dev.quorate.manager.host.ssh.ChangedHostKeys;
 import dev.quorate.manager.host.ssh.SshException;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
@@ -134,16 +135,26 @@ public final class ChangeService {
     /// an outage, so it must not be reported with the remedies for one.
     public static void requireKnownHostKeys(ManagedCluster cluster)
             throws IOException, InterruptedException {
+        var changed = new ArrayList<OperatorException>();
         for (var host : cluster.spec().hosts()) {
             try {
                 var _ = cluster.hosts().inspect(host, Cluster.PROBE_TIMEOUT);
-            } catch (IOException failed) {
-                if (failed instanceof SshException ssh
-                        && (ssh.error().code() == ErrorCode.SSH_HOST_KEY_CHANGED
-                                || ssh.error().code() == ErrorCode.SSH_HOST_KEY_UNKNOWN)) {
-                    throw ssh.error().withUnchanged("Nothing was changed.");
+            } catch (SshException failed) {
+                if (failed.error().code() == ErrorCode.SSH_HOST_KEY_UNKNOWN) {
+                    throw failed.error().withUnchanged("Nothing was changed.");
                 }
+                if (failed.error().code() == ErrorCode.SSH_HOST_KEY_CHANGED) {
+                    changed.add(failed.error());
+                }
+            } catch (IOException _) {
+                // The caller reports a host that is down.
             }
+        }
+        if (!changed.isEmpty()) {
+            throw ErrorCode.SSH_HOST_KEY_CHANGED.error(
+                    String.join("\n", changed.stream().map(OperatorException::problem).toList()),
+                    ChangedHostKeys.joined(
+                            changed.stream().map(OperatorException::remedy).toList()));
         }
     }
 

@@ -8,6 +8,7 @@ import dev.quorate.Problem;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.app.Clusters;
+import dev.quorate.manager.host.ssh.ChangedHostKeys;
 import dev.quorate.manager.host.ssh.HostKey;
 import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.host.ssh.SshException;
@@ -24,7 +25,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /// Reads the SSH host keys of servers and records them as trusted.
 ///
@@ -66,9 +66,20 @@ public record HostTrust(Clusters clusters, List<HostSpec> hosts, Remedy command)
 
     /// Reads the keys of all hosts. Changes nothing.
     ///
-    /// @param replace the hosts whose changed key may be replaced
-    /// @throws OperatorException if the key of another host has changed
-    public List<Item> scan(List<String> replace) {
+    /// @throws OperatorException if a key has changed
+    public List<Item> scan() {
+        List<Item> items = scanToReplace(List.of());
+        Optional<OperatorException> changed = changed(items);
+        if (changed.isPresent()) {
+            throw changed.get().withUnchanged("No key was recorded.");
+        }
+        return items;
+    }
+
+    /// Like [#scan], but a changed key is no error.
+    ///
+    /// @param replace the hosts that the operator has named, which must exist
+    public List<Item> scanToReplace(List<String> replace) {
         var names = hosts.stream().map(HostSpec::name).toList();
         for (var name : replace) {
             if (!names.contains(name)) {
@@ -77,20 +88,21 @@ public record HostTrust(Clusters clusters, List<HostSpec> hosts, Remedy command)
                         Remedy.check("choose one of " + String.join(", ", names)));
             }
         }
-        var items = FanOut.threads(Math.max(1, hosts.size())).map(hosts, this::scan);
-        var changed = items.stream().filter(item -> item.status() == Status.CHANGED).toList();
-        if (changed.stream().anyMatch(item -> !replace.contains(item.host()))) {
-            List<String> options =
-                    changed.stream().flatMap(item -> Stream.of("--replace", item.host())).toList();
-            throw ErrorCode.SSH_HOST_KEY_CHANGED.error(
-                    problems(changed),
-                    "No key was recorded.",
-                    command.withAll(options)
-                            .comment(
-                                    "only after a reinstallation; otherwise the connection may be"
-                                            + " intercepted"));
+        return FanOut.threads(Math.max(1, hosts.size())).map(hosts, this::scan);
+    }
+
+    /// Returns the error for the hosts whose key has changed, if there are any.
+    public Optional<OperatorException> changed(List<Item> items) {
+        List<Item> changed =
+                items.stream().filter(item -> item.status() == Status.CHANGED).toList();
+        if (changed.isEmpty()) {
+            return Optional.empty();
         }
-        return items;
+        return Optional.of(
+                ErrorCode.SSH_HOST_KEY_CHANGED.error(
+                        problems(changed),
+                        ChangedHostKeys.remedy(
+                                command, changed.stream().map(Item::host).toList())));
     }
 
     private Item scan(HostSpec host) {
@@ -135,17 +147,21 @@ public record HostTrust(Clusters clusters, List<HostSpec> hosts, Remedy command)
         }
     }
 
-    /// Returns the keys that [#record] would add.
-    public static List<Item> pending(List<Item> items) {
+    /// Returns the keys to record: the new ones, and the changed ones of the named hosts.
+    public static List<Item> pending(List<Item> items, List<String> replace) {
         return items.stream()
-                .filter(item -> item.status() == Status.NEW || item.status() == Status.CHANGED)
+                .filter(item ->
+                        item.status() == Status.NEW
+                                || (item.status() == Status.CHANGED
+                                        && replace.contains(item.host())))
                 .toList();
     }
 
-    /// Records exactly the keys that were shown, and returns the items with their new status.
-    public List<Item> record(List<Item> items) throws IOException, InterruptedException {
+    /// Records the [#pending] keys as they were shown, and returns the items with their new status.
+    public List<Item> record(List<Item> items, List<String> replace)
+            throws IOException, InterruptedException {
         var results = new ArrayList<>(items);
-        for (var item : pending(items)) {
+        for (var item : pending(items, replace)) {
             record(item.key().orElseThrow(), Path.of(item.file()));
             results.set(
                     items.indexOf(item),

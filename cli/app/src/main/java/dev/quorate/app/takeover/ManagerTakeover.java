@@ -447,20 +447,34 @@ public final class ManagerTakeover {
             Caller caller,
             ProgressListener progress)
             throws IOException, InterruptedException {
-        var warnings = new ArrayList<>(claimHosts(cluster, progress));
+        var warnings = new ArrayList<>(claimHosts(cluster, plan, progress));
         if (plan.newCas()) {
             installCas(cluster.name(), timeouts, caller, progress).ifPresent(warnings::add);
         }
         return warnings;
     }
 
-    private static List<String> claimHosts(Cluster cluster, ProgressListener progress)
+    /// Returns a warning for each host that is left for later. Changed SSH keys get one warning
+    /// together, unless the plan has shown it.
+    private static List<String> claimHosts(
+            Cluster cluster, TakeoverPlan plan, ProgressListener progress)
             throws IOException, InterruptedException {
+        List<HostClaims.Reply> failed;
         try (var _ = progress.task("Claiming the hosts")) {
-            return ClaimService.claimHosts(cluster).stream()
-                    .map(HostClaims.Reply::unclaimed)
-                    .toList();
+            failed = ClaimService.claimHosts(cluster);
         }
+
+        var warnings = new ArrayList<String>();
+        for (HostClaims.Reply reply : failed) {
+            if (reply.replaceKey().isEmpty()) {
+                warnings.add(reply.unclaimed());
+            }
+        }
+        Optional<String> changedKeys = HostClaims.changedKeys(failed);
+        if (changedKeys.isPresent() && !plan.notCompared().contains(changedKeys.get())) {
+            warnings.add(changedKeys.get());
+        }
+        return warnings;
     }
 
     private Optional<String> installCas(
@@ -550,10 +564,11 @@ public final class ManagerTakeover {
         if (!replacedKey || cluster.state().claims().recorded().claim().replaces(Claim.FIRST)) {
             return;
         }
+        TakeoverPlan plan;
         try (var _ =
                 cluster.lockForHandover(
                         "cluster adopt " + cluster.name(), caller.user(), lockTimeout)) {
-            TakeoverPlan plan = planAdopted(cluster, request);
+            plan = planAdopted(cluster, request);
             plan.notCompared()
                     .forEach(source ->
                             progress.warning("not compared with " + Text.printable(source)));
@@ -562,7 +577,7 @@ public final class ManagerTakeover {
         } catch (OperatorException failed) {
             throw failed.withUnchanged(notClaimed(cluster));
         }
-        claimHosts(cluster, progress).forEach(progress::warning);
+        claimHosts(cluster, plan, progress).forEach(progress::warning);
     }
 
     private TakeoverPlan planAdopted(Cluster cluster, Request request)

@@ -143,10 +143,11 @@ record TakeoverEvidence(
     TakeoverEvidence withHosts(List<HostClaims.Reply> replies) {
         var missing = new ArrayList<>(notCompared);
         for (HostClaims.Reply reply : replies) {
-            reply.problem()
-                    .ifPresent(
-                            problem -> missing.add("host %s: %s".formatted(reply.host(), problem)));
+            if (reply.problem().isPresent() && reply.replaceKey().isEmpty()) {
+                missing.add("host %s: %s".formatted(reply.host(), reply.problem().get()));
+            }
         }
+        HostClaims.changedKeys(replies).ifPresent(missing::add);
         return new TakeoverEvidence(tokens, spec, signed, successor, missing, inherited)
                 .withTokens(HostClaims.tokens(replies));
     }

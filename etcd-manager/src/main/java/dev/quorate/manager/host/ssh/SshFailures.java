@@ -178,10 +178,7 @@ record SshFailures(SshTarget target, boolean local, String host, Remedy trust, P
                                         recorded.group(1),
                                         recorded.group(2),
                                         fingerprint),
-                        trust.with("--replace", host)
-                                .comment(
-                                        "only if the host was reinstalled; otherwise the connection"
-                                                + " may be intercepted"))
+                        ChangedHostKeys.remedy(trust, List.of(host)))
                 : failure(
                         ErrorCode.SSH_HOST_KEY_UNKNOWN,
                         "the host key %s is not trusted".formatted(fingerprint),
