@@ -297,7 +297,11 @@ class ArchitectureTest {
                     (File|Etcd)?StateStore.changeFiles: ChainKeys ControlPlaneRebuild EscrowArchive HostTrust ManagerRecovery SettingsGate StateContent StoredClusterState
                     Released.<init>: SettingsGate
                     (StoreClaims.publish|Escrow.update): BackupRepository
+                    BackupRepository.markAsMoved: ClaimService
                     BackupRepository.recordOwner: SnapshotBackup
+                    # A command must pass a kit's store to KitStore, because the backups may have moved. For a drill, KitInput has done so.
+                    RecoveryKit.store: KitFile KitReader KitRecord KitText
+                    KitReader.store: ClusterAdoptCommand DrDrillCommand KitInput
                     # Only ManagerTakeover takes over. A rotation replaces only the manager's own key.
                     ClaimState.raise: ClaimState ManagerTakeover
                     (TakeoverPlan.of|CheckedPlan.<init>|SigningKeyRotation.takeOver|InheritedBackups.(of|successor)): ManagerTakeover

@@ -58,6 +58,7 @@ class StoredFormatsTest {
                     "manager.host.fence.ClaimRecord",
                     "manager.state.directory.ClaimState$NewerTokens",
                     "manager.state.directory.ClaimState$Published",
+                    "manager.state.directory.FormerStores$Stored",
                     "manager.state.directory.SettingsInForce",
                     "manager.node.NodeRecords",
                     "manager.observe.data.DataCheck",

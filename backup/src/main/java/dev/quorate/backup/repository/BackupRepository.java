@@ -289,6 +289,28 @@ public final class BackupRepository {
         return problem;
     }
 
+    /// Marks a store that the cluster has left: writes the settings, which name the new store, to
+    /// `claim.json`. The store gets no escrow.
+    ///
+    /// @return why the store is not marked
+    public Optional<Problem> markAsMoved(Cluster cluster) throws IOException, InterruptedException {
+        SigningKey key = cluster.pki().signer();
+        // A kit for this store could not verify a later key's mark, which may replace a valid one.
+        if (ownership.signer().filter(named -> !named.equals(key.verifyingKey())).isPresent()) {
+            return Optional.of(new Problem("its backups have another signing key"));
+        }
+        if (claims(cluster).newestSpec().isEmpty()) {
+            return Optional.of(new Problem("it has no settings of this cluster"));
+        }
+        Optional<SettingsGate.Released> released = releaseSettings(cluster);
+        if (released.isEmpty()) {
+            return Optional.of(new Problem("the spec weakens the protection without confirmation"));
+        }
+
+        claims(cluster).publish(released.get(), documents(cluster), key);
+        return Optional.empty();
+    }
+
     /// Compares a cluster's manager with the fencing tokens of `claim.json` and these backups, with
     /// the succession records, and with the signed settings.
     ///

@@ -2,6 +2,7 @@ package dev.quorate.cli.backup;
 
 import dev.quorate.OperatorException;
 import dev.quorate.Subcommand;
+import dev.quorate.Text;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.cli.option.WaitOptions;
@@ -54,6 +55,11 @@ public final class BackupNowCommand extends RepositoryCommand {
                 suggestOlderBackup(service, scope.name());
             }
             suggestAcceptance(scope, backup.source());
+            // Without a daemon, this may be the only command that runs regularly.
+            services()
+                    .escrows(scope.managerState())
+                    .markFormerStores(scope.owner().state())
+                    .forEach(problem -> terminal.warning(Text.printable(problem.text())));
             return suspect || !created.warnings().isEmpty() ? ExitCode.WARNINGS : ExitCode.DONE;
         }
     }

@@ -351,8 +351,13 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         }
 
         RecoveryKit kit = update.ofAnotherManager().get();
-        StoreAddress location =
-                address.isPresent() ? address.get() : services().kitReader().store(kit);
+        StoreAddress location;
+        if (address.isPresent()) {
+            location = address.get();
+        } else {
+            location = services().kitReader().store(kit);
+            services().kitStore().requireCurrent(kit, location, given.fingerprints(), terminal());
+        }
         if (!given.replacesKey()) {
             return planner.baselineOf(kit, location, terminal());
         }

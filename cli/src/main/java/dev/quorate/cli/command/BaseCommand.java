@@ -28,6 +28,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 
 /// The base class of commands. A command parses its arguments, calls a service, prints the result
 /// and returns the exit code.
@@ -70,6 +71,19 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
     /// Returns whether a kit's store and fingerprint apply even if the state has its cluster.
     protected boolean replacesState() {
         return false;
+    }
+
+    /// Returns whether a store from which the backups have moved would give a wrong result. That is
+    /// so for the latest point, which is also the default of the commands that need no target.
+    protected boolean needsNewestBackups() {
+        return spec.findOption("--latest") != null
+                && Stream.of(
+                                "--to-revision",
+                                "--to-time",
+                                "--before-delete",
+                                "--to-backup",
+                                "--from-file")
+                        .noneMatch(spec.commandLine().getParseResult()::hasMatchedOption);
     }
 
     /// Reads the recovery kit, if one was given. This is called before the command runs.

@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.RemedyRenderer;
 import dev.quorate.app.kit.KitReader;
+import dev.quorate.app.kit.KitStore;
 import dev.quorate.app.kit.RecoveryKit;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.StoreOptions;
@@ -101,12 +102,33 @@ public final class KitInput {
             return Optional.of(kit);
         }
         StoreAddress store = reader.store(kit);
+        mixins(spec, StoreOptions.class).forEach(option -> option.defaultFromKit(store));
+        mixins(spec, TrustOption.class).forEach(option -> option.addFromKit(kit.fingerprint()));
+        checkForMove(command, kit, store);
         if (restoresFromTheKitsStore(spec)) {
             command.services().kitCheck().warnIfAbandoned(kit, store, command.terminal());
         }
-        mixins(spec, StoreOptions.class).forEach(option -> option.defaultFromKit(store));
-        mixins(spec, TrustOption.class).forEach(option -> option.addFromKit(kit.fingerprint()));
         return Optional.of(kit);
+    }
+
+    /// Refuses the kit's store if the backups have moved and the command needs the newest ones.
+    /// Otherwise, a move is a warning.
+    private static void checkForMove(BaseCommand command, RecoveryKit kit, StoreAddress ofKit)
+            throws IOException {
+        CommandLine line = command.spec.commandLine();
+        StoreOptions options = mixins(command.spec, StoreOptions.class).findFirst().orElseThrow();
+        StoreAddress address = options.addressOr(ofKit, line);
+        List<String> trusted =
+                mixins(command.spec, TrustOption.class)
+                        .flatMap(option -> option.fingerprints().stream())
+                        .toList();
+
+        KitStore kitStore = command.services().kitStore();
+        if (command.needsNewestBackups() && !line.getParseResult().hasMatchedOption("--store")) {
+            kitStore.requireCurrent(kit, address, trusted, command.terminal());
+        } else {
+            kitStore.warnIfMoved(kit, address, trusted, command.terminal());
+        }
     }
 
     /// Only the commands that make changes have `--dry-run`.

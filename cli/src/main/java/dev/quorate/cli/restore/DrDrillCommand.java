@@ -155,6 +155,11 @@ public final class DrDrillCommand extends BaseCommand {
         }
     }
 
+    @Override
+    protected boolean needsNewestBackups() {
+        return true;
+    }
+
     /// Checks and reports the recovery kit, if one was given.
     private Optional<KitCheck.Result> checkKit() throws IOException {
         if (givenKit().isEmpty()) {

@@ -195,6 +195,11 @@ public final class DrRecoverManagerCommand extends BaseCommand {
         return true;
     }
 
+    @Override
+    protected boolean needsNewestBackups() {
+        return true;
+    }
+
     private void print(ManagerRecovery.Recovered cluster) {
         var terminal = terminal();
         terminal.data(

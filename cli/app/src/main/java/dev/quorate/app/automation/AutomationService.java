@@ -282,6 +282,9 @@ public final class AutomationService {
                                 LOG.atWarn()
                                         .addKeyValue("cluster", state.name())
                                         .log("cannot update the escrow: {}", problem));
+                for (Problem problem : escrows.markFormerStores(state)) {
+                    LOG.atWarn().addKeyValue("cluster", state.name()).log("{}", problem);
+                }
             }
         } catch (OperatorException | IOException e) {
             LOG.atDebug().log("cannot record the escrow's failure", e);

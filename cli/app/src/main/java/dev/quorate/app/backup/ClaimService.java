@@ -16,6 +16,7 @@ import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.directory.ClaimState;
@@ -60,9 +61,14 @@ public final class ClaimService implements ClusterConnector.Publisher {
 
     /// @throws OperatorException if the call fails or takes too long
     public <T> T callStore(Cluster cluster, StoreCall<T> call) throws InterruptedException {
+        return callStore(cluster, StoreChoice.CONFIGURED, call);
+    }
+
+    private <T> T callStore(Cluster cluster, StoreChoice choice, StoreCall<T> call)
+            throws InterruptedException {
         var task =
                 new FutureTask<T>(() -> {
-                    try (var store = ClusterStore.open(stores, cluster)) {
+                    try (var store = ClusterStore.open(stores, cluster, choice)) {
                         return call.on(store.repository());
                     }
                 });
@@ -109,6 +115,17 @@ public final class ClaimService implements ClusterConnector.Publisher {
                         var _ = repository.compareManager(cluster, List.of());
                         return repository.publishSettings(cluster, true);
                     });
+        } catch (OperatorException failed) {
+            return Optional.of(new Problem(failed.problem()));
+        }
+    }
+
+    /// Records in a former store that the backups have moved, or returns why that failed.
+    Optional<Problem> markAsMoved(Cluster cluster, StoreAddress former)
+            throws InterruptedException {
+        try {
+            return callStore(
+                    cluster, StoreChoice.of(former), repository -> repository.markAsMoved(cluster));
         } catch (OperatorException failed) {
             return Optional.of(new Problem(failed.problem()));
         }

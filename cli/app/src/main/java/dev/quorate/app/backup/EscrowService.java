@@ -6,22 +6,26 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.kit.KitRecord;
 import dev.quorate.backup.repository.Escrow;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.state.directory.FormerStores;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Keeps escrows, and the fencing tokens in stores and on hosts, current. It runs after every
-/// command that makes changes and regularly in the daemon, so no operation has to do that itself.
+/// Keeps escrows, the fencing tokens in stores and on hosts, and the marks in former stores
+/// current. It runs after every command that makes changes and regularly in the daemon, so no
+/// operation has to do that itself.
 public final class EscrowService {
     private static final int UPLOADS_MAX = 64;
 
@@ -59,6 +63,8 @@ public final class EscrowService {
             }
             for (StoredClusterState state : all) {
                 claimHostsIf(state, spec -> ClaimService.hostsAreDue(state, spec));
+                markFormerStores(state)
+                        .forEach(problem -> progress.warning(Text.printable(problem.text())));
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
@@ -77,6 +83,52 @@ public final class EscrowService {
                 Subcommand.BACKUP_NOW
                         .on(state.name())
                         .comment("uploads it; the daemon also retries"));
+    }
+
+    /// Records in the cluster's former stores that the backups have moved. A store may be gone for
+    /// good, so a failed attempt is repeated only while the recovery kit is outdated.
+    ///
+    /// @return the problems that the previous attempt did not have
+    public List<Problem> markFormerStores(StoredClusterState state) throws InterruptedException {
+        var problems = new ArrayList<Problem>();
+        try {
+            ClusterSpec spec = directory.spec(state);
+            List<FormerStores.Entry> unmarked = state.formerStores().unmarked(spec);
+            if (unmarked.isEmpty() || !mayPublish(state, spec)) {
+                return problems;
+            }
+            for (FormerStores.Entry former : unmarked) {
+                if (former.failure().isPresent() && KitRecord.findOutdated(state, spec).isEmpty()) {
+                    state.formerStores().forget(former);
+                } else {
+                    mark(state, former).ifPresent(problems::add);
+                }
+            }
+        } catch (IOException | UncheckedIOException | OperatorException _) {
+            // Other commands report a cluster that is unreadable.
+        }
+        return problems;
+    }
+
+    private Optional<Problem> mark(StoredClusterState state, FormerStores.Entry former)
+            throws IOException, InterruptedException {
+        Optional<Problem> failure;
+        try (Cluster cluster = connector.open(directory, state)) {
+            failure =
+                    claims.markAsMoved(cluster, former.address())
+                            .map(cause ->
+                                    new Problem(
+                                            "cannot record in %s that the backups of cluster \"%s\" have moved, so an earlier recovery kit may restore old data: %s"
+                                                    .formatted(
+                                                            former.address(),
+                                                            state.name(),
+                                                            cause)));
+        }
+        if (failure.isPresent() && failure.equals(former.failure())) {
+            return Optional.empty();
+        }
+        state.formerStores().recordAttempt(former, failure);
+        return failure;
     }
 
     private interface DueCheck {
@@ -119,14 +171,19 @@ public final class EscrowService {
         return problem;
     }
 
+    private static boolean mayPublish(StoredClusterState state, ClusterSpec spec)
+            throws IOException {
+        return ClaimService.usesStore(state, spec)
+                && isCurrentManager(state)
+                && state.claims().unknownSuccessor().isEmpty()
+                && state.settings().unconfirmed(spec).isEmpty();
+    }
+
     /// Returns whether an upload is due. Other commands report a cluster that is unreadable.
     private boolean outdated(StoredClusterState state) {
         try {
             ClusterSpec spec = directory.spec(state);
-            return ClaimService.usesStore(state, spec)
-                    && isCurrentManager(state)
-                    && state.claims().unknownSuccessor().isEmpty()
-                    && state.settings().unconfirmed(spec).isEmpty()
+            return mayPublish(state, spec)
                     && (!state.claims().isPublished() || Escrow.outdated(state, spec));
         } catch (IOException | UncheckedIOException | OperatorException unreadable) {
             return false;

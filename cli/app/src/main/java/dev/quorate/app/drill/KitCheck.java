@@ -177,8 +177,8 @@ public final class KitCheck {
         }
     }
 
-    /// Returns a warning if two scheduled backups are missing. A store has no record that the
-    /// backups have moved to another one.
+    /// Returns a warning if two scheduled backups are missing. Not every move has marked the old
+    /// store: it may have been down, or the manager may have had no state.
     private Optional<String> whyAbandoned(BackupScope scope, Backup newest) throws IOException {
         Optional<ClusterSpec> spec = scope.spec();
         if (spec.isEmpty()) {

@@ -83,6 +83,24 @@ public record KitRecord(
         return isOf(state) ? RecoveryKits.refresh(state.name()) : RecoveryKits.issue(state.name());
     }
 
+    /// Why a kit is outdated, as a clause, and the command that gives the cluster a current one.
+    public record Outdated(String reason, Remedy remedy) {}
+
+    /// Returns empty if the cluster's kit is current, or if it has none. Does not contact the
+    /// store.
+    public static Optional<Outdated> findOutdated(StoredClusterState state, ClusterSpec spec)
+            throws IOException {
+        Optional<KitRecord> kit = read(state);
+        if (kit.isEmpty()) {
+            return Optional.empty();
+        }
+        Optional<String> reason = kit.get().whyOutdated(state, spec, state.backupStore(spec));
+        if (reason.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(new Outdated(reason.get(), kit.get().remedy(state)));
+    }
+
     /// Returns empty if no kit was written for the cluster.
     public static Optional<KitRecord> read(StoredClusterState state) throws IOException {
         return file(state).readIfValid();

@@ -4,6 +4,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Problem;
 import dev.quorate.Subcommand;
 import dev.quorate.app.backup.ControlPlaneBackup;
+import dev.quorate.app.kit.KitRecord;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.ClusterFacts.DaemonState;
@@ -118,7 +119,8 @@ public record FactReader(
                         inventory(spec),
                         LatestBackup.read(state),
                         escrow(spec),
-                        V2Keys.current(state)),
+                        V2Keys.current(state),
+                        outdatedKit(spec)),
                 history(spec, probe.view()),
                 manager(spec, probe.view()),
                 PerformanceReport.current(state, backups.now()),
@@ -251,6 +253,24 @@ public record FactReader(
         } catch (IOException | UncheckedIOException | OperatorException unreadable) {
             // A key is being replaced or belongs to another user, or a shared state is down.
             return ClusterFacts.EscrowFacts.NONE;
+        }
+    }
+
+    private Optional<ClusterFacts.OutdatedKit> outdatedKit(ClusterSpec spec) {
+        try {
+            Optional<KitRecord.Outdated> kit = KitRecord.findOutdated(state, spec);
+            if (kit.isEmpty()) {
+                return Optional.empty();
+            }
+            List<Problem> unmarked =
+                    state.formerStores().unmarked(spec).stream()
+                            .flatMap(former -> former.failure().stream())
+                            .toList();
+            return Optional.of(
+                    new ClusterFacts.OutdatedKit(kit.get().reason(), unmarked, kit.get().remedy()));
+        } catch (IOException | UncheckedIOException | OperatorException _) {
+            // A key is being replaced or belongs to another user, or a shared state is down.
+            return Optional.empty();
         }
     }
 

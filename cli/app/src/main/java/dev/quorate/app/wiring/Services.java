@@ -54,6 +54,7 @@ import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.jobs.ReadinessService;
 import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.app.kit.KitReader;
+import dev.quorate.app.kit.KitStore;
 import dev.quorate.app.kit.RecoveryKit;
 import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.app.kube.ObjectPresenter;
@@ -420,6 +421,10 @@ public final class Services {
 
     public DaemonIdentities daemonIdentities() {
         return new DaemonIdentities(clusters);
+    }
+
+    public KitStore kitStore() {
+        return new KitStore(ports.stores());
     }
 
     public KitReader kitReader() {

@@ -225,6 +225,10 @@ public final class ManagerState {
 
     /// Returns the default backup store.
     public Path store() {
+        return storeIn(root);
+    }
+
+    static Path storeIn(Path root) {
         return root.resolve("store");
     }
 

@@ -228,6 +228,7 @@ public record SettingsGate(StoredClusterState state) {
     /// Writes the record first. After a crash, it makes the old spec look edited, whereas a new
     /// spec without its record would have lost the settings that it replaced.
     private void write(ClusterSpec desired, SettingsInForce inForce) throws IOException {
+        rememberFormerStore(desired);
         file().write(inForce);
         byte[] yaml = SpecWriter.yaml(desired).getBytes(UTF_8);
         String name = StoredClusterState.SPEC;
@@ -235,6 +236,15 @@ public record SettingsGate(StoredClusterState state) {
                 .changeFiles(
                         state.key(name),
                         () -> DurableFiles.replace(state.directory().resolve(name), yaml));
+    }
+
+    /// Remembers the store of the accepted spec before another spec replaces it, unless no store
+    /// has had this cluster's settings.
+    private void rememberFormerStore(ClusterSpec next) throws IOException {
+        Optional<ClusterSpec> accepted = read().acceptedSpec();
+        if (accepted.isPresent() && hasSpecInForce() && state.claims().published().isPresent()) {
+            state.formerStores().recordChange(accepted.get(), next);
+        }
     }
 
     /// Returns what the stored spec weakens without confirmation, as of the last [#compare].
@@ -540,6 +550,8 @@ public record SettingsGate(StoredClusterState state) {
         }
         try (var _ = lock()) {
             if (storedSpec().equals(settings.spec())) {
+                // The stored file may have been edited.
+                rememberFormerStore(settings.spec());
                 file().write(read().published(settings.spec()));
             }
         }

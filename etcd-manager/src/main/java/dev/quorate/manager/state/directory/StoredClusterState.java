@@ -17,6 +17,7 @@ import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterState;
@@ -282,6 +283,18 @@ public final class StoredClusterState implements ClusterState, DataDiagnosis.Res
                 .filter(Files::exists)
                 .findFirst()
                 .orElse(file);
+    }
+
+    /// Returns the primary store of a spec, as [ManagerState#storeOf] does.
+    public StoreAddress backupStore(ClusterSpec spec) {
+        Path root = directory.resolve("../..").normalize();
+        return spec.backup()
+                .store()
+                .orElseGet(() -> new StoreAddress.Directory(ManagerState.storeIn(root)));
+    }
+
+    public FormerStores formerStores() {
+        return new FormerStores(this);
     }
 
     /// Returns whether a recovery kit was written for the cluster.

@@ -55,12 +55,17 @@ public record ClusterFacts(
     ///
     /// @param probe the failure or the clock skew that the daemon's last probe has found
     /// @param v2Keys describes the v2 keys that the members have, and no backup contains
+    /// @param outdatedKit present if the cluster has a recovery kit, and that is not current
     public record StoreFacts(
             Optional<Condition> probe,
             Optional<StoreInventory> inventory,
             Optional<LatestBackup> lastBackup,
             EscrowFacts escrow,
-            Optional<String> v2Keys) {}
+            Optional<String> v2Keys,
+            Optional<OutdatedKit> outdatedKit) {}
+
+    /// @param unmarked why former stores do not say that the backups have moved
+    public record OutdatedKit(String reason, List<Problem> unmarked, Remedy remedy) {}
 
     /// @param changed whether the state has changed since the last upload
     /// @param nodesUnread whether the control plane files were never compared with the saved ones

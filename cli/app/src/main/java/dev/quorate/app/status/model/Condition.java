@@ -119,6 +119,7 @@ public record Condition(
         DRILL_FAILED("DrillFailed", Type.PROTECTION, Severity.WARNING),
         SECONDARY_FAILING("SecondaryFailing", Type.PROTECTION, Severity.WARNING),
         ESCROW_OUTDATED("EscrowOutdated", Type.PROTECTION, Severity.WARNING),
+        KIT_OUTDATED("KitOutdated", Type.PROTECTION, Severity.WARNING),
         CERTIFICATE_EXPIRING("CertificateExpiring", Type.CERTIFICATES, Severity.WARNING),
         CA_EXPIRING("CaExpiring", Type.CERTIFICATES, Severity.WARNING),
         DISK_LOW("DiskLow", Type.CAPACITY, Severity.WARNING),

@@ -38,7 +38,8 @@ public final class StoreRules {
                     Rule.single(StoreRules::objectsUnreadable),
                     StoreRules::secondary,
                     Rule.single(StoreRules::escrowMissing),
-                    Rule.single(StoreRules::escrowOutdated));
+                    Rule.single(StoreRules::escrowOutdated),
+                    Rule.single(StoreRules::kitOutdated));
 
     /// The limit of the alert QuorateClockSkew. The store reports whole seconds.
     private static final Duration CLOCK_SKEW_MAX = Duration.ofSeconds(2);
@@ -265,5 +266,16 @@ public final class StoreRules {
                                 Subcommand.BACKUP_NOW
                                         .on(facts.name())
                                         .comment("also uploads the escrow")));
+    }
+
+    static Optional<Condition> kitOutdated(ClusterFacts facts) {
+        if (facts.store().outdatedKit().isEmpty()) {
+            return Optional.empty();
+        }
+        ClusterFacts.OutdatedKit kit = facts.store().outdatedKit().get();
+        var message = new StringBuilder("the recovery kit is outdated: " + kit.reason());
+        kit.unmarked().forEach(problem -> message.append("; ").append(problem.text()));
+        return Optional.of(
+                Condition.of(Reason.KIT_OUTDATED, message.toString()).withRemedy(kit.remedy()));
     }
 }

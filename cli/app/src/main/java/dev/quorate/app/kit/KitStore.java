@@ -1,0 +1,161 @@
+package dev.quorate.app.kit;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.NoticeListener;
+import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
+import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.directory.SignedSettings;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// Checks that the backups have not moved away from a recovery kit's store. They have moved if the
+/// newest signed settings in that store name it neither as primary nor as secondary.
+///
+/// The new address is only printed. A leaked key can sign any settings, and a command that followed
+/// them would send the operator's credentials to that server.
+public final class KitStore {
+    private final StoreOpener stores;
+
+    public KitStore(StoreOpener stores) {
+        this.stores = stores;
+    }
+
+    /// The settings in a store.
+    ///
+    /// @param ofLastBackup the settings with which the store has received its last backup
+    record Settings(BackupSettings newest, BackupSettings ofLastBackup) {
+
+        /// Returns whether the newest settings name the store.
+        boolean isInUse(StoreAddress address) {
+            if (newest.store().isEmpty() && ofLastBackup.store().isEmpty()) {
+                // No spec names the default store.
+                return true;
+            }
+            for (StoreAddress named : stores(newest)) {
+                // A pod may reach the same bucket at another endpoint than the operator. After a
+                // move
+                // to another server, the last backup here still has the old endpoint.
+                boolean atOtherEndpoint =
+                        named.toString().equals(address.toString()) && names(ofLastBackup, named);
+                if (atOtherEndpoint) {
+                    return true;
+                }
+            }
+            return names(newest, address);
+        }
+
+        /// Returns whether a move has marked the store. No settings name an ordinary copy either.
+        boolean isMarked(StoreAddress address) {
+            return !isInUse(address) && !stores(newest).equals(stores(ofLastBackup));
+        }
+    }
+
+    /// Refuses the kit's store for a command that needs the newest backups.
+    ///
+    /// @param address the kit's store, as this machine reaches it
+    /// @param trusted the fingerprints that the operator has added to the kit's
+    /// @throws OperatorException if the backups have moved, or the store is unavailable
+    public void requireCurrent(
+            RecoveryKit kit, StoreAddress address, List<String> trusted, NoticeListener notices)
+            throws IOException {
+        Optional<Settings> settings = read(kit, address, trusted, notices);
+        if (settings.isEmpty() || settings.get().isInUse(address)) {
+            return;
+        }
+
+        BackupSettings newest = settings.get().newest();
+        Remedy oldStore =
+                Remedy.repeat()
+                        .withAll(address.asOf(Optional.empty()).arguments())
+                        .comment("for the older data, if the new store is lost");
+        throw ErrorCode.STORE_MOVED.error(
+                "the recovery kit is outdated: " + describe(kit, address, newest),
+                newStore(newest).or(oldStore));
+    }
+
+    /// Like [#requireCurrent], but only warns. It is for a command that also has a use for older
+    /// backups, and for a store that the operator has named.
+    public void warnIfMoved(
+            RecoveryKit kit, StoreAddress address, List<String> trusted, NoticeListener notices)
+            throws IOException {
+        Optional<Settings> settings = read(kit, address, trusted, notices);
+        if (settings.isPresent() && settings.get().isMarked(address)) {
+            notices.warning(describe(kit, address, settings.get().newest()));
+        }
+    }
+
+    private static Remedy newStore(BackupSettings newest) {
+        if (newest.store().isEmpty()) {
+            return Remedy.check("run the command on the manager");
+        }
+        return Remedy.repeat()
+                .withAll(newest.store().get().arguments())
+                .comment("only if you know this store");
+    }
+
+    private static String describe(RecoveryKit kit, StoreAddress address, BackupSettings newest) {
+        return "the backups of cluster \"%s\" have moved from %s to %s"
+                .formatted(
+                        kit.cluster(),
+                        address.id(),
+                        newest.store()
+                                .map(StoreAddress::id)
+                                .orElse("the manager's state directory"));
+    }
+
+    /// Returns empty if the store has no trusted settings.
+    private Optional<Settings> read(
+            RecoveryKit kit, StoreAddress address, List<String> trusted, NoticeListener notices)
+            throws IOException {
+        var fingerprints = new ArrayList<>(trusted);
+        fingerprints.add(kit.fingerprint());
+        try (BackupStore store = stores.open(address)) {
+            var repository = BackupRepository.open(store, kit.cluster());
+            Optional<VerifyingKey> key = repository.successions().trust(fingerprints);
+            if (key.isEmpty()) {
+                // The command itself refuses a store in which it trusts nothing.
+                return Optional.empty();
+            }
+
+            // The kit has no UID, and the settings of any trusted manager count.
+            SignedSettings signed = repository.claims(key.get(), "").settings();
+            if (signed.unreadable()) {
+                notices.warning(
+                        "cannot tell whether the backups have moved: the newest settings in %s are missing, damaged or not trusted"
+                                .formatted(address));
+            }
+            if (signed.newest().isEmpty()) {
+                return Optional.empty();
+            }
+
+            BackupSettings newest = signed.newest().get().spec().backup();
+            Optional<BackupSettings> ofLastBackup =
+                    repository
+                            .clusterManifest(key.get())
+                            .flatMap(manifest -> SpecReader.readPublished(manifest.spec()))
+                            .map(ClusterSpec::backup);
+            return Optional.of(new Settings(newest, ofLastBackup.orElse(newest)));
+        }
+    }
+
+    private static boolean names(BackupSettings settings, StoreAddress address) {
+        String id = address.asOf(Optional.empty()).id();
+        return stores(settings).stream().anyMatch(store -> store.id().equals(id));
+    }
+
+    private static List<StoreAddress> stores(BackupSettings settings) {
+        return Stream.concat(settings.store().stream(), settings.secondary().stream()).toList();
+    }
+}

@@ -1,0 +1,105 @@
+package dev.quorate.manager.state.directory;
+
+import dev.quorate.Problem;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.StateRecord;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// Remembers the earlier primary stores of a cluster, and whether each is marked. A marked store
+/// has signed settings that name the current stores, so that an older recovery kit does not lead to
+/// outdated backups. The [SettingsGate] adds the stores, because every spec passes through it.
+public record FormerStores(StoredClusterState state) {
+
+    /// @param settings see [StoreAddress#settings]
+    /// @param failure why the last attempt to mark the store has failed
+    public record Entry(Map<String, String> settings, boolean marked, Optional<Problem> failure) {
+        private static Entry unmarked(StoreAddress address) {
+            return new Entry(address.settings(), false, Optional.empty());
+        }
+
+        public StoreAddress address() {
+            return StoreAddress.fromSettings(settings);
+        }
+
+        private boolean isAt(StoreAddress other) {
+            return address().id().equals(other.id());
+        }
+    }
+
+    record Stored(int format, List<Entry> stores) {}
+
+    /// Records that one spec replaces another. After a change of the stores, all former ones are
+    /// due again, so that the oldest kit leads to the current store too.
+    void recordChange(ClusterSpec before, ClusterSpec after) throws IOException {
+        if (storeIds(before).equals(storeIds(after))) {
+            return;
+        }
+
+        StoreAddress left = state.backupStore(before);
+        try (var _ = lock()) {
+            var entries = new ArrayList<Entry>();
+            for (Entry entry : read()) {
+                if (!entry.isAt(left)) {
+                    entries.add(Entry.unmarked(entry.address()));
+                }
+            }
+            entries.add(Entry.unmarked(left));
+            file().write(new Stored(1, entries));
+        }
+    }
+
+    /// Returns the former stores that are not marked, except those that the spec still uses.
+    public List<Entry> unmarked(ClusterSpec spec) throws IOException {
+        return read().stream()
+                .filter(entry -> !entry.marked() && !storeIds(spec).contains(entry.address().id()))
+                .toList();
+    }
+
+    /// Records an attempt to mark a store.
+    ///
+    /// @param failure empty if the store is marked
+    public void recordAttempt(Entry entry, Optional<Problem> failure) throws IOException {
+        try (var _ = lock()) {
+            var entries = new ArrayList<>(read());
+            int index = entries.indexOf(entry);
+            if (index >= 0) {
+                entries.set(index, new Entry(entry.settings(), failure.isEmpty(), failure));
+                file().write(new Stored(1, entries));
+            }
+        }
+    }
+
+    /// Gives up a store that cannot be marked.
+    public void forget(Entry entry) throws IOException {
+        try (var _ = lock()) {
+            var entries = new ArrayList<>(read());
+            entries.remove(entry);
+            file().write(new Stored(1, entries));
+        }
+    }
+
+    private List<String> storeIds(ClusterSpec spec) {
+        var ids = new ArrayList<>(List.of(state.backupStore(spec).id()));
+        spec.backup().secondary().ifPresent(secondary -> ids.add(secondary.id()));
+        return ids;
+    }
+
+    private List<Entry> read() throws IOException {
+        return file().readIfValid().map(Stored::stores).orElse(List.of());
+    }
+
+    private StateRecord<Stored> file() {
+        return state.record("former-stores.json", Stored.class);
+    }
+
+    private Closeable lock() throws IOException {
+        return state.store().mutex(state.key("records/former-stores.lock"));
+    }
+}

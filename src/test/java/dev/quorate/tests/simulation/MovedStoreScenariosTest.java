@@ -1,0 +1,280 @@
+package dev.quorate.tests.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.app.kit.RecoveryKit;
+import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.tests.support.CommandRun;
+import dev.quorate.tests.support.InProcessCli;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/// Checks on the model that the kit of the first day does not restore old data after a move to
+/// another store.
+class MovedStoreScenariosTest {
+    private static final String LATEST = "restore plan --latest";
+    private static final String MOVED = "have moved from";
+    private static final String UNMARKED = "cannot record in";
+
+    /// Gives the cluster a kit and a backup for it, and returns the copy that the operator saves.
+    private static Path saveKit(Story story) throws Exception {
+        updateKit(story);
+        story.backUp();
+        return Files.copy(
+                story.deployment.root.resolve("prod.kit"),
+                story.deployment.root.resolve("saved.kit"));
+    }
+
+    private static void updateKit(Story story) throws Exception {
+        story.run("cluster apply --recovery-kit " + story.deployment.root.resolve("prod.kit"))
+                .expect(0);
+    }
+
+    private static StoreAddress store(Story story, String name) throws IOException {
+        return new StoreAddress.Directory(
+                Files.createDirectories(story.deployment.root.resolve(name)));
+    }
+
+    private static StoreAddress firstStore(Story story) {
+        return new StoreAddress.Directory(story.deployment.store());
+    }
+
+    private static CommandRun move(Story story, StoreAddress to) throws Exception {
+        return story.run("cluster apply -f " + story.spec(stored -> stored.withStore(to)))
+                .expect(0);
+    }
+
+    private static String backUp(Story story) throws Exception {
+        return story.run("backup now --wait -o json").json().path("id").asString();
+    }
+
+    private static CommandRun withoutState(Story story, String command, Path kit) {
+        return new InProcessCli(
+                        story.deployment.root.resolve("elsewhere"), story.deployment.site::now)
+                .run((command + " --recovery-kit " + kit).split(" "));
+    }
+
+    private static CommandRun recover(Story story, Path kit, StoreAddress store) throws Exception {
+        return story.day.run(
+                List.of(
+                        "dr",
+                        "recover-manager",
+                        "--recovery-kit",
+                        kit.toString(),
+                        "--store",
+                        store.toString()));
+    }
+
+    private static String conditions(Story story) throws Exception {
+        return story.run("cluster status -o json").json().path("conditions").toString();
+    }
+
+    @Test
+    void savedKitRefusesTheOldStoreAndPrintsTheNewOne() throws IOException {
+        Story.play(story -> {
+            Path kit = saveKit(story);
+            String old = backUp(story);
+            StoreAddress next = store(story, "next");
+            assertThat(move(story, next).err()).doesNotContain(UNMARKED);
+            String newest = backUp(story);
+            story.deployment.manager.loseState();
+
+            for (String command :
+                    List.of(
+                            LATEST,
+                            "restore run --latest --to-file "
+                                    + story.deployment.root.resolve("x.db"),
+                            "dr drill",
+                            "dr recover-manager",
+                            "cluster adopt -c prod --endpoints 127.0.0.1:1")) {
+                withoutState(story, command, kit)
+                        .expectRefusal(
+                                6,
+                                MOVED,
+                                "quorate %s --recovery-kit %s --store %s"
+                                        .formatted(command, kit, next));
+            }
+
+            CommandRun followed = withoutState(story, LATEST + " --store " + next, kit).expect(0);
+            assertThat(followed.out()).contains(newest);
+            assertThat(followed.err()).doesNotContain("moved");
+            for (String command :
+                    List.of(
+                            LATEST + " --store " + firstStore(story),
+                            "restore plan --to-backup " + old,
+                            "backup list")) {
+                CommandRun older = withoutState(story, command, kit).expect(0);
+                assertThat(older.out()).contains(old);
+                assertThat(older.err()).contains(MOVED);
+            }
+            recover(story, kit, next).expect(0);
+            assertThat(conditions(story)).contains("KitOutdated");
+        });
+    }
+
+    @Test
+    void adoptionWithTheSavedKitContinuesInTheStoreThatTheRefusalPrints() throws IOException {
+        AdoptedStory.play(
+                Installation.SYSTEMD,
+                story -> {
+                    Path kit = story.deployment.root.resolve("saved.kit");
+                    Path next = Files.createDirectory(story.deployment.root.resolve("next"));
+                    String newStore = " --store file://" + next;
+                    story.run("cluster take-over").expect(0);
+                    story.run("cluster apply --recovery-kit " + kit).expect(0);
+                    story.run("backup now").expect(0);
+                    story.run("cluster adopt" + newStore).expect(0);
+                    story.manager.loseState();
+                    String adopt = "cluster adopt --recovery-kit " + kit;
+
+                    story.run(adopt).expectRefusal(6, MOVED, adopt + " -c prod" + newStore);
+
+                    story.run(adopt + newStore).expect(0);
+                    assertThat(RecoveryKit.read(kit).store().directory()).contains(next);
+                });
+    }
+
+    @Test
+    void managerIsRecoveredFromTheOldStoreIfThatIsNamed() throws IOException {
+        Story.play(story -> {
+            Path kit = saveKit(story);
+            move(story, store(story, "next"));
+            story.deployment.manager.loseState();
+
+            assertThat(recover(story, kit, firstStore(story)).expect(0).err()).contains(MOVED);
+
+            String newest = backUp(story);
+            assertThat(withoutState(story, LATEST, kit).expect(0).out()).contains(newest);
+        });
+    }
+
+    @Test
+    void savedKitLeadsToTheLastOfSeveralStoresAndWorksAfterAMoveBack() throws IOException {
+        Story.play(story -> {
+            Path kit = saveKit(story);
+            move(story, store(story, "second"));
+            backUp(story);
+            move(story, store(story, "third"));
+            withoutState(story, LATEST, kit).expectRefusal(6, "--store " + store(story, "third"));
+
+            move(story, firstStore(story));
+            String newest = backUp(story);
+
+            assertThat(withoutState(story, LATEST, kit).expect(0).out()).contains(newest);
+            assertThat(conditions(story)).doesNotContain("KitOutdated");
+            move(story, store(story, "second"));
+            withoutState(story, LATEST, kit).expectRefusal(6, "--store " + store(story, "second"));
+        });
+    }
+
+    @Test
+    void markThatTheSavedKitTrustsSurvivesANewSigningKey() throws IOException {
+        Story.play(story -> {
+            Path kit = saveKit(story);
+            move(story, store(story, "second"));
+            story.run("certs rotate-signing-key --wait").expect(0);
+
+            move(story, store(story, "third"));
+
+            withoutState(story, LATEST, kit).expectRefusal(6, MOVED);
+        });
+    }
+
+    @Test
+    void oldStoreIsInUseAsLongAsItIsTheSecondary() throws IOException {
+        Story.play(story -> {
+            Path kit = saveKit(story);
+            Optional<StoreAddress> next = Optional.of(store(story, "next"));
+            Path swapped =
+                    story.spec(stored -> stored.withStores(next, Optional.of(firstStore(story))));
+            story.run("cluster apply -f " + swapped).expect(0);
+            String newest = backUp(story);
+            story.run("backup copy").expect(0);
+            assertThat(withoutState(story, LATEST, kit).expect(0).out()).contains(newest);
+
+            story.run(
+                            "cluster apply -f "
+                                    + story.spec(
+                                            stored -> stored.withStores(next, Optional.empty())))
+                    .expect(0);
+
+            withoutState(story, LATEST, kit).expectRefusal(6, "--store " + next.get());
+        });
+    }
+
+    @Test
+    void copyIsNoMove() throws IOException {
+        Story.play(story -> {
+            Path kit = saveKit(story);
+            StoreAddress copy = store(story, "copy");
+            story.run("backup copy --to " + copy).expect(0);
+
+            assertThat(withoutState(story, LATEST + " --store " + copy, kit).expect(0).err())
+                    .doesNotContain("moved");
+        });
+    }
+
+    @Test
+    void editOfTheStoredSpecIsAMoveToo() throws IOException {
+        Story.play(story -> {
+            Path kit = saveKit(story);
+            StoreAddress next = store(story, "next");
+            Files.writeString(
+                    story.deployment.home().resolve("clusters/prod/cluster.yaml"),
+                    Files.readString(story.spec(stored -> stored.withStore(next))));
+
+            backUp(story);
+
+            withoutState(story, LATEST, kit).expectRefusal(6, "--store " + next);
+        });
+    }
+
+    @Test
+    void daemonMarksAStoreThatWasDownDuringTheMove() throws IOException {
+        Story.play(story -> {
+            Path kit = saveKit(story);
+            Path unmounted = story.deployment.root.resolve("unmounted");
+            Files.move(story.deployment.store(), unmounted);
+
+            assertThat(move(story, store(story, "next")).err()).contains(UNMARKED);
+            assertThat(conditions(story)).contains("KitOutdated", UNMARKED);
+
+            Files.move(unmounted, story.deployment.store());
+            story.deployment.manager.startDaemon();
+            story.deployment.pass(20);
+            withoutState(story, LATEST, kit).expectRefusal(6, MOVED);
+            assertThat(conditions(story)).contains("KitOutdated").doesNotContain(UNMARKED);
+        });
+    }
+
+    @Test
+    void statusWarnsUntilACurrentKitExists() throws IOException {
+        Story.play(story -> {
+            move(story, store(story, "old"));
+            saveKit(story);
+            assertThat(conditions(story)).doesNotContain("KitOutdated");
+            Files.move(story.deployment.root.resolve("old"), story.deployment.root.resolve("gone"));
+            move(story, store(story, "next"));
+            backUp(story);
+            assertThat(conditions(story))
+                    .contains(
+                            "KitOutdated",
+                            UNMARKED,
+                            "quorate cluster apply -c prod --recovery-kit FILE");
+            updateKit(story);
+            assertThat(conditions(story)).doesNotContain("KitOutdated", UNMARKED);
+
+            story.run("certs rotate-signing-key --wait").expect(0);
+            assertThat(conditions(story)).contains("KitOutdated", "the signing key is now");
+            updateKit(story);
+            assertThat(conditions(story)).doesNotContain("KitOutdated");
+        });
+    }
+}
