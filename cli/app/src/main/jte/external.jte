@@ -73,7 +73,7 @@ You need Quorate ${book.facts().toolVersion()} or later, ${book.needed()}. The c
 Quorate does not back up ${owner.alsoNeeded()}; keep a copy elsewhere.
 @endif
 
-Check the restore point. If most members have restarted with empty data directories, the latest point is that empty cluster, and the plan names the `--to-revision` to use instead of `--latest`:
+Check the restore point. If most members have restarted with empty data directories, `--latest` is the last point before that:
 
 ```sh
 quorate restore plan -c ${name} --latest --to-file ${SNAPSHOT}${book.newMachineOptions()}

@@ -88,7 +88,7 @@ Pause any operator or GitOps controller that manages the StatefulSet. **Do not r
 quorate dr recover-quorum -c ${name}${book.readOptions()}
 ```
 
-To restore the backups instead, use the next command. Check the plan before you confirm it. If etcd has restarted with empty volumes, the latest point is that empty cluster, and the plan names the `--to-revision` to use instead of `--latest`:
+To restore the backups instead, use the next command. Check the plan before you confirm it. If etcd has restarted with empty volumes, `--latest` is the last point before that:
 
 ```sh
 quorate restore run --latest --in-place -c ${name}${book.readOptions()}

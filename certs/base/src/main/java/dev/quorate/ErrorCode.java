@@ -53,6 +53,7 @@ public enum ErrorCode {
     FILE_NOT_FOUND(StableCode.NOT_FOUND),
     FOREIGN_CLUSTER(StableCode.DIVERGED),
     HISTORY_FORKED(StableCode.DIVERGED),
+    HISTORY_REPLACED(StableCode.DIVERGED),
     HOOK_FAILED(StableCode.UNSAFE),
     HOST_CHECK_FAILED(StableCode.UNSAFE),
     HOST_COMMAND_FAILED(StableCode.HOST_FAILED),

@@ -120,7 +120,8 @@ final class DashboardBench {
                             0,
                             Optional.empty(),
                             false,
-                            "")
+                            "",
+                            Optional.empty())
                     .write(state.clusterDirectory(name));
         }
         MinuteFile.of(state.clusterDirectory(CLUSTER))

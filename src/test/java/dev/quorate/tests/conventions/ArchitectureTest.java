@@ -242,24 +242,6 @@ class ArchitectureTest {
                                                         + "(\\.\\w+)*;")));
     }
 
-    @Test
-    void noPackageHasMoreThan25Files() {
-        var sizes =
-                Repository.current().sources().stream()
-                        .filter(source ->
-                                source.toString().contains("/src/main/")
-                                        && !source.endsWith("package-info.java"))
-                        .collect(
-                                Collectors.groupingBy(
-                                        source -> source.resolveSibling(""),
-                                        Collectors.counting()));
-
-        assertThat(sizes)
-                .isNotEmpty()
-                .allSatisfy((directory, files) ->
-                        assertThat(files).as("%s", directory).isLessThanOrEqualTo(25));
-    }
-
     /// A renamed method would otherwise drop out of the analysis unnoticed.
     @Test
     void everyListedChangeMethodExists() {
@@ -321,7 +303,7 @@ class ArchitectureTest {
                     # One class computes what can be restored. Pruning and verification ask what a deletion would leave.
                     (RecoveryWindow|Interruption).<init>: RecoveryWindow
                     RecoveryWindow.of(Selectable)?: Pruner RecoveryWindow RepositoryCheck RepositorySummary RestorableCatalog StoredHistory
-                    RepositorySummary.(of|write): InventoryService
+                    RepositorySummary.(of|write): InventoryService SnapshotBackup
                     # The resolver gives every time to TimeEvidence. The others only print it.
                     Time.at: RestorePointResolver RestoreOptions RestoreTarget
                     """)

@@ -47,6 +47,7 @@ final class AdoptedStory {
     final ModelOwner owner;
     private final Set<Integer> acknowledged = new HashSet<>();
     private int writes;
+    private boolean writing = true;
 
     /// The steps and assertions of a test.
     interface Script {
@@ -166,9 +167,17 @@ final class AdoptedStory {
     private void write() {
         List<Integer> serving = owner.serving();
         int id = writes++;
-        if (!serving.isEmpty() && site.write(serving.get(id % serving.size()), id).isPresent()) {
+        if (writing
+                && !serving.isEmpty()
+                && site.write(serving.get(id % serving.size()), id).isPresent()) {
             acknowledged.add(id);
         }
+    }
+
+    /// Leaves all further writes to the test.
+    void stopWriting() {
+        writing = false;
+        forgetWrites();
     }
 
     /// Excuses the loss of the writes so far, after the test itself has destroyed them.

@@ -3,6 +3,7 @@ package dev.quorate.tests.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.simulation.ModelOwner;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Directories;
@@ -16,6 +17,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Lets the owner install an empty etcd on the addresses of a lost cluster, which gives it the same
@@ -30,17 +33,8 @@ class LostHistoryScenariosTest {
     }
 
     private static void reinstall(AdoptedStory story) {
-        for (int node = 1; node <= 3; node++) {
-            story.node(node).stop();
-        }
-        for (int node = 1; node <= 3; node++) {
-            story.site.wipe(node, false);
-        }
         story.forgetWrites();
-        for (int node = 1; node <= 3; node++) {
-            story.node(node).start();
-        }
-        story.deployment.pass(6);
+        story.owner.reinstall(ModelOwner.DEFAULT_TOKEN);
         assertThat(story.deployment.serving()).hasSize(3);
     }
 
@@ -173,7 +167,7 @@ class LostHistoryScenariosTest {
     }
 
     @Test
-    void rollbackToABackedUpStateBecomesTheLatest() throws IOException {
+    void rollbackWaitsForTheOperatorsChoice() throws IOException {
         AdoptedStory.play(
                 Installation.SYSTEMD,
                 story -> {
@@ -181,14 +175,41 @@ class LostHistoryScenariosTest {
                     story.deployment.pass(2);
                     Runnable rollBack = story.site.takeDiskImages();
                     story.deployment.pass(8);
-                    backUp(story, 0);
-
+                    String earlier = backUp(story, 0);
                     rollBack.run();
                     story.forgetWrites();
                     story.deployment.pass(4);
 
-                    assertThat(backUp(story, 3)).isEqualTo(base(story, "--latest"));
-                    assertThat(status(story)).doesNotContain("lost its data");
+                    String present = backUp(story, 3);
+
+                    CommandRun refused = story.run("restore plan --latest").expect(6);
+                    List<String> targets =
+                            Pattern.compile("--to-revision \\S+")
+                                    .matcher(refused.err())
+                                    .results()
+                                    .map(MatchResult::group)
+                                    .toList();
+                    assertThat(targets).hasSize(2);
+                    assertThat(base(story, targets.getFirst())).isEqualTo(earlier);
+                    assertThat(base(story, targets.getLast())).isEqualTo(present);
+                    assertThat(status(story))
+                            .contains(
+                                    "--latest refuses",
+                                    "Next: quorate restore run -c prod %s --in-place"
+                                            .formatted(targets.getFirst()));
+                    assertThat(text(story.run("backup status").expect(3)))
+                            .doesNotContain("(latest)", "latest restorable point");
+                    assertThat(text(story.run("backup prune --yes").expect(6)))
+                            .contains("Nothing was removed.");
+
+                    story.manager.answerWith(_ -> "y");
+                    story.run("backup accept-loss --yes").expect(7);
+                    story.run("backup accept-loss --yes --backup " + present).expect(7);
+                    story.run("backup accept-loss --confirm prod").expect(0);
+
+                    assertThat(base(story, "--latest")).isEqualTo(present);
+                    assertThat(status(story)).doesNotContain("re-created");
+                    story.run("backup prune --yes").expect(0);
                 });
     }
 

@@ -76,6 +76,11 @@ final class ModelDaemon {
         }
     }
 
+    /// Starts the archiver of an adopted cluster, whose spec must have no hosts.
+    void archiveAdopted() {
+        start("daemon-archive", ModelDaemon::archive);
+    }
+
     /// Starts the periodic comparison of the members' hashes.
     void compareData() {
         start("daemon-compare", (_, automation, state) -> automation.compareData(state));

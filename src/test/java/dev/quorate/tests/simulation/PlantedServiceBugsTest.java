@@ -17,17 +17,19 @@ import java.util.List;
 
 /// Plants a bug in the source of a real service, and requires that a scenario fails.
 class PlantedServiceBugsTest {
-    /// @param file the class below `dev.quorate.app`, or `plan/` and a class of the planner
+    /// @param file the class below `dev.quorate.app`, or `plan/` or `history/` and a class there
     record Edit(String file, String right, String wrong) {
-        boolean inPlanner() {
-            return file.startsWith("plan/");
+        boolean inService() {
+            return !file.startsWith("plan/") && !file.startsWith("history/");
         }
 
         Path source() {
-            String directory =
-                    inPlanner()
-                            ? "etcd-manager/src/main/java/dev/quorate/manager"
-                            : "cli/app/src/main/java/dev/quorate/app";
+            String directory = "cli/app/src/main/java/dev/quorate/app";
+            if (file.startsWith("plan/")) {
+                directory = "etcd-manager/src/main/java/dev/quorate/manager";
+            } else if (file.startsWith("history/")) {
+                directory = "backup/src/main/java/dev/quorate/backup";
+            }
             return Path.of(System.getProperty("quorate.root"), directory, file + ".java");
         }
     }
@@ -38,8 +40,8 @@ class PlantedServiceBugsTest {
             this(List.of(new Edit(file, right, wrong)), test, scenario);
         }
 
-        boolean inPlanner() {
-            return edits.stream().anyMatch(Edit::inPlanner);
+        boolean inServices() {
+            return edits.stream().allMatch(Edit::inService);
         }
     }
 
@@ -289,13 +291,41 @@ class PlantedServiceBugsTest {
                 .hasMessageContainingAll("chosen-readers: ", "restore-only: ");
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = ';',
+            value = {
+                // An adoption with the kit creates a new signing key.
+                "adoption/AdoptionPlanner; return !fingerprints.isEmpty() ||"
+                        + " leakedSince.isPresent(); return true; saved-kit",
+                // A compaction hides a fresh installation.
+                "history/SampledPuts; sample.from() <= lastStart; false; real-data",
+                // Data that equals an older backup is not lost.
+                "history/LostHistory; !isOtherData(continuity, revision); beginning =="
+                        + " Agreement.EQUAL; real-data"
+            })
+    void historyDayFindsWrongData(
+            String file, String right, String wrong, String invariant, @TempDir Path directory) {
+        var bug =
+                new Bug(
+                        file,
+                        right,
+                        wrong,
+                        HistoryDaySimulationTest.class,
+                        "latestIsTheRealDataOrRefuses");
+
+        assertThatThrownBy(() -> play(bug, directory))
+                .rootCause()
+                .hasMessageContaining("[" + invariant);
+    }
+
     private static void play(Bug bug, Path directory) throws Exception {
         var planted = new PlantedSource(directory);
         for (Edit edit : bug.edits()) {
             planted.replace(edit.source(), edit.right(), edit.wrong());
         }
         Class<?> test =
-                planted.load(bug.inPlanner() ? "\\w+" : "app|cli|daemon|web|tests")
+                planted.load(bug.inServices() ? "app|cli|daemon|web|tests" : "\\w+")
                         .loadClass(bug.test().getName());
         var constructor = test.getDeclaredConstructor();
         var scenario = test.getDeclaredMethod(bug.scenario());

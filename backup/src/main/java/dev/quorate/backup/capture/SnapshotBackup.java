@@ -25,6 +25,7 @@ import dev.quorate.backup.history.Continuity;
 import dev.quorate.backup.history.EvidenceCollector;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.HistoryLedger;
+import dev.quorate.backup.history.SampledPuts;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.Escrow;
@@ -32,10 +33,12 @@ import dev.quorate.backup.repository.SnapshotUploader;
 import dev.quorate.backup.repository.SnapshotUploader.Checked;
 import dev.quorate.backup.repository.SnapshotUploader.Context;
 import dev.quorate.backup.repository.SnapshotUploader.Draft;
+import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.ChainKeys;
 import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
@@ -494,14 +497,8 @@ public final class SnapshotBackup {
                         && !attempt.history().situation().watched();
         boolean reportedLost =
                 HistoryLedger.findings(cluster.state()).flatMap(HistoryFindings::lost).isPresent();
-        if ((found || manifest.lostHistory() != reportedLost)
-                && attempt.store().equals(cluster.backupStore())) {
-            Instant listedAt = clock.instant();
-            attempt.ledger()
-                    .updateFindings(
-                            StoredHistory.read(repository, repository.log(trusted), trusted),
-                            listedAt,
-                            clock);
+        if (found || manifest.lostHistory() || reportedLost || leavesLatestLineage(manifest)) {
+            refreshStatus(attempt);
         }
         if (lineages.abandoned(manifest.lineage())) {
             attempt.warnings()
@@ -518,10 +515,46 @@ public final class SnapshotBackup {
                 .map(Warning::text)
                 .ifPresent(attempt.warnings()::add);
         if (ownerMayRestore()
+                && !manifest.lostHistory()
                 && continuity instanceof Continuity.Unconfirmed
                 && !continuity.opensLineage()) {
             attempt.ledger().recordUnconfirmed(manifest, stored.check().evidence());
         }
+    }
+
+    /// Returns whether status takes the latest restorable point from another lineage.
+    private boolean leavesLatestLineage(Manifest backup) throws IOException {
+        return RepositorySummary.read(cluster.state())
+                .flatMap(summary -> summary.window().latest())
+                .filter(latest -> !latest.lineage().equals(backup.lineage()))
+                .isPresent();
+    }
+
+    /// Lists the store for status, which must not wait for the daemon's next listing.
+    private void refreshStatus(Attempt attempt) throws IOException {
+        if (!attempt.store().equals(cluster.backupStore())) {
+            return;
+        }
+        VerifyingKey trusted = attempt.signer().verifyingKey();
+        Instant listedAt = clock.instant();
+        var all = StoredHistory.read(repository, repository.log(trusted), trusted);
+        attempt.ledger().updateFindings(all, listedAt, clock);
+
+        StoredHistory own = attempt.ledger().ownHistory(all);
+        Optional<Duration> restoreTime =
+                RepositorySummary.read(cluster.state())
+                        .flatMap(RepositorySummary::restoreMillis)
+                        .map(Duration::ofMillis);
+        RepositorySummary.of(
+                        own.window(),
+                        own.backups(),
+                        own.log(),
+                        trusted,
+                        restoreTime,
+                        listedAt,
+                        attempt.store().id(),
+                        all.lineages())
+                .write(cluster.state());
     }
 
     private static boolean lineageHasNoBackup(Attempt attempt) {
@@ -534,6 +567,10 @@ public final class SnapshotBackup {
     private Result storeInstalled(Installed source, AgeRecipients recipients, Attempt attempt)
             throws IOException, InterruptedException {
         SnapshotReport report = source.report();
+        List<Manifest.Sample> samples;
+        try (var file = SnapshotFile.open(source.file())) {
+            samples = SampledPuts.of(file);
+        }
         var draft =
                 new Draft(
                         cluster.record().uid(),
@@ -545,7 +582,7 @@ public final class SnapshotBackup {
                         toolVersion,
                         source.started().truncatedTo(ChronoUnit.MILLIS),
                         recipients,
-                        () -> new Checked(report, List.of()));
+                        () -> new Checked(report, List.of(), samples));
         SnapshotUploader uploader = repository.uploader(attempt.signer(), uploadContext(attempt));
         Manifest manifest = commit(uploader, uploader.upload(source.file(), draft), attempt);
 

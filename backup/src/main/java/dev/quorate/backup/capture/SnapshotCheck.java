@@ -2,12 +2,14 @@ package dev.quorate.backup.capture;
 
 import dev.quorate.Problem;
 import dev.quorate.backup.capture.SnapshotDownload.Downloaded;
+import dev.quorate.backup.catalog.Manifest.Sample;
 import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
 import dev.quorate.backup.history.ContinuityRules;
 import dev.quorate.backup.history.ContinuityRules.Verdict;
 import dev.quorate.backup.history.EvidenceCollector;
 import dev.quorate.backup.history.HistoryEvidence;
+import dev.quorate.backup.history.SampledPuts;
 import dev.quorate.backup.repository.SnapshotUploader;
 import dev.quorate.backup.repository.SnapshotUploader.Checked;
 import dev.quorate.backup.snapshot.SnapshotFile;
@@ -41,7 +43,8 @@ final class SnapshotCheck implements SnapshotUploader.Check {
             Optional<Sampled> confirmation,
             List<String> unanswered,
             HistoryEvidence evidence,
-            Verdict verdict) {
+            Verdict verdict,
+            List<Sample> samples) {
         /// Returns the members' errors, if the snapshot lacks a confirmation.
         Optional<Problem> unconfirmed() {
             if (confirmation.isPresent() || unanswered.isEmpty()) {
@@ -69,7 +72,7 @@ final class SnapshotCheck implements SnapshotUploader.Check {
 
     @Override
     public Checked run() throws IOException, InterruptedException {
-        return new Checked(result().report(), result().verdict().suspicions());
+        return new Checked(result().report(), result().verdict().suspicions(), result().samples());
     }
 
     /// Runs all checks on the first call, which the upload makes on another thread.
@@ -100,7 +103,8 @@ final class SnapshotCheck implements SnapshotUploader.Check {
                     hashes.evidence(),
                     hashes.unanswered(),
                     evidence,
-                    ContinuityRules.decide(evidence));
+                    ContinuityRules.decide(evidence),
+                    SampledPuts.of(file));
         }
     }
 

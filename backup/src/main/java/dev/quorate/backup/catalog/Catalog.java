@@ -134,13 +134,39 @@ public record Catalog(
     /// Returns whether a lineage has the data of a cluster that has lost its history, and no backup
     /// that may be selected.
     public boolean isLost(LineageId lineage, VerifyingKey trusted) {
+        return lastLoss(lineage, trusted).isPresent();
+    }
+
+    /// Returns the last backup that shows the loss, if the lineage [#isLost].
+    public Optional<Backup> lastLoss(LineageId lineage, VerifyingKey trusted) {
         List<Backup> own =
                 backups.stream()
                         .filter(backup -> backup.lineage().equals(lineage))
                         .filter(backup -> backup.signatureStatus().isSignedBy(trusted))
                         .toList();
-        return own.stream().anyMatch(Backup::lostHistory)
-                && own.stream().noneMatch(backup -> backup.selectable(trusted));
+        if (own.stream().anyMatch(backup -> backup.selectable(trusted))) {
+            return Optional.empty();
+        }
+        return own.reversed().stream().filter(Backup::lostHistory).findFirst();
+    }
+
+    /// Returns the lineages whose data has replaced the [#latest] backup's, possibly on purpose,
+    /// oldest first. While there are any, `--latest` refuses and nothing is pruned. A restore or an
+    /// acceptance ends that, because either makes a later backup selectable.
+    public List<LineageId> undecided(VerifyingKey trusted) {
+        Optional<Backup> latest = latest(trusted);
+        if (latest.isEmpty()) {
+            return List.of();
+        }
+        return backups.stream()
+                .filter(backup ->
+                        backup.manifest().undecided()
+                                && backup.id().compareTo(latest.get().id()) > 0)
+                .filter(backup -> backup.signatureStatus().isSignedBy(trusted))
+                .map(Backup::lineage)
+                .distinct()
+                .filter(lineage -> isLost(lineage, trusted))
+                .toList();
     }
 
     /// Returns the newest backup if its lineage [#isLost].

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.backup.format.BackupId;
+import dev.quorate.backup.format.DigestKey;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.Versioned;
@@ -103,7 +104,29 @@ public record Manifest(
     /// @param digest the keyspace digest at the snapshot's revision
     /// @param disputed whether other members or the earlier backups contradict the snapshot, which
     ///   then neither confirms nor refutes the archive
-    public record Keyspace(PublishedDigest digest, boolean disputed, WriterId writer) {}
+    /// @param samples by revision; absent from imported files and the backups of 0.1.0
+    public record Keyspace(
+            PublishedDigest digest,
+            boolean disputed,
+            WriterId writer,
+            Optional<List<Sample>> samples) {
+        public Keyspace(PublishedDigest digest, boolean disputed, WriterId writer) {
+            this(digest, disputed, writer, Optional.empty());
+        }
+    }
+
+    /// The first put that a snapshot has at or after the revision `from`.
+    ///
+    /// @param sub the position of the put among the changes of its revision
+    /// @param digest of its `KeyValue`
+    public record Sample(long from, long revision, long sub, PublishedDigest digest) {
+        /// Returns a sample with a plain digest in the form for an encrypted backup, in which it
+        /// cannot confirm a guess of the value.
+        public Sample keyedWith(DigestKey key) {
+            return new Sample(
+                    from, revision, sub, key.keyed(revision, digest.plainValue().orElseThrow()));
+        }
+    }
 
     /// @param revision etcd's auth revision, which changes with users and roles
     public record Auth(boolean enabled, long revision) {}
@@ -134,9 +157,20 @@ public record Manifest(
         return !suspicions.isEmpty();
     }
 
-    /// Returns whether the snapshot has the suspicion [Suspicion.Cause#HISTORY_LOST].
+    /// Returns the snapshot's suspicion [Suspicion.Cause#HISTORY_LOST], if it has that.
+    public Optional<Suspicion> loss() {
+        return suspicions.stream()
+                .filter(each -> each.cause() == Suspicion.Cause.HISTORY_LOST)
+                .findFirst();
+    }
+
     public boolean lostHistory() {
-        return suspicions.stream().anyMatch(each -> each.cause() == Suspicion.Cause.HISTORY_LOST);
+        return loss().isPresent();
+    }
+
+    /// Returns whether the snapshot's data may have replaced the history on purpose.
+    public boolean undecided() {
+        return loss().flatMap(Suspicion::undecided).orElse(false);
     }
 
     /// Returns the command that ends all suspicions, or no step if there is none.

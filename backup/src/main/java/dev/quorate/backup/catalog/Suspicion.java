@@ -6,18 +6,29 @@ import dev.quorate.backup.format.Versioned;
 import dev.quorate.io.ContentDigest;
 
 import java.time.Instant;
+import java.util.Optional;
 
 /// A sign that a snapshot comes from a cluster that has lost data. It is part of the [Manifest].
 ///
 /// @param message the finding for the operator; no behavior depends on its wording
-public record Suspicion(Cause cause, String message) {
+/// @param undecided true for a lost history that may have been replaced on purpose, so that
+///   `--latest` refuses. It is no cause of its own, because 0.1.0 could not read the manifest then.
+public record Suspicion(Cause cause, String message, Optional<Boolean> undecided) {
+    public Suspicion(Cause cause, String message) {
+        this(cause, message, Optional.empty());
+    }
+
+    public static Suspicion ofUndecidedLoss(String message) {
+        return new Suspicion(Cause.HISTORY_LOST, message, Optional.of(true));
+    }
+
     /// The sign of data loss that makes a snapshot suspect. The names are part of the repository
     /// format.
     public enum Cause {
         /// More than half of the keys are gone. The snapshot may still continue the history.
         KEY_COUNT,
-        /// Another etcd has taken the place of the cluster, or the cluster has lost most of its
-        /// history. Unlike a lower key count, this never becomes normal with time.
+        /// Other data has taken the place of the cluster's, as after a new installation or a
+        /// rollback. Unlike a lower key count, this never becomes normal with time.
         HISTORY_LOST,
         /// The snapshot ends before the backups of its lineage, or differs from them.
         ROLLBACK,

@@ -171,11 +171,17 @@ public record RepositoryCopy(
         }
         BackupId end = kept.get().id();
         BackupId first = offered.getFirst().id();
+        boolean otherData =
+                first.revision() < end.revision()
+                        || !offered.getFirst()
+                                .lineage()
+                                .clusterId()
+                                .equals(kept.get().lineage().clusterId());
         if (first.takenAt().isAfter(end.takenAt())
-                && LostHistory.lostMost(first.revision(), end.revision())
-                && !LostHistory.showsRestore(offered.getLast().id().revision())) {
+                && otherData
+                && !LostHistory.showsRestore(offered.getLast().id().revision(), end.revision())) {
             throw ErrorCode.UNSAFE.error(
-                    "the target has backups up to revision %d that the source lacks, and the source's begin at revision %d, like those of an empty cluster"
+                    "the target has backups up to revision %d that the source lacks, and the source's begin at revision %d and do not continue them, like those of an empty cluster"
                             .formatted(end.revision(), first.revision()),
                     "Nothing was copied.",
                     Remedy.check("restore the cluster with the target as --store")

@@ -37,7 +37,7 @@ public final class DigestKey {
 
     /// Returns the keyed hash of a keyspace digest. The hash covers the revision, so it does not
     /// reveal that an earlier state has returned.
-    private PublishedDigest keyed(long revision, long digest) {
+    public PublishedDigest keyed(long revision, long digest) {
         return new PublishedDigest(
                 id, mac.newHasher().putLong(revision).putLong(digest).hash().asLong());
     }

@@ -30,6 +30,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.value.Incarnation;
+import dev.quorate.manager.state.ClusterRecord;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -72,14 +73,14 @@ public final class EvidenceCollector {
     ///
     /// @param lineage see [HistoryLedger#lineage]
     /// @param minority see [HistoryEvidence]
-    /// @param ownerMayRestore whether the history can be replaced without Quorate
+    /// @param restoredRevision see [LostHistory]
     /// @param followsRollback see [HistoryEvidence]
     /// @param watched whether an archiver follows the lineage, and will compare the snapshot
     public record Situation(
             LineageId lineage,
             Lineages lineages,
             boolean minority,
-            boolean ownerMayRestore,
+            OptionalLong restoredRevision,
             boolean followsRollback,
             boolean watched,
             ArchiverFindings findings) {
@@ -120,15 +121,34 @@ public final class EvidenceCollector {
                     lineage,
                     lineages,
                     minority,
-                    ownerMayRestore,
+                    restoredRevision(cluster, lineage),
                     ownerMayRestore,
                     watched,
                     ArchiverFindings.NONE);
         }
 
+        private static OptionalLong restoredRevision(Cluster cluster, LineageId lineage)
+                throws IOException {
+            ClusterRecord record = cluster.record();
+            if (!lineage.isOf(record.incarnation())) {
+                return OptionalLong.empty();
+            }
+            if (record.inPlace().isEmpty()) {
+                // A restore may have created a managed cluster, with or without a bump.
+                return cluster.can(Capability.GUARD_HISTORY)
+                        ? OptionalLong.of(1)
+                        : OptionalLong.empty();
+            }
+            ClusterRecord.InPlace last = record.inPlace().get();
+            if (last.request().kind() != ClusterRecord.Request.Kind.RESTORE || last.served() == 0) {
+                return OptionalLong.empty();
+            }
+            return OptionalLong.of(last.served());
+        }
+
         /// Returns the situation of a snapshot that the archiver has requested.
         public Situation forArchiver(ArchiverFindings found) {
-            return new Situation(lineage, lineages, minority, ownerMayRestore, true, false, found);
+            return new Situation(lineage, lineages, minority, restoredRevision, true, false, found);
         }
     }
 
@@ -227,11 +247,13 @@ public final class EvidenceCollector {
         List<Branch> undecided = List.of();
         List<Branch> abandoned = List.of();
         List<Comparison> comparisons = List.of();
+        List<StoredHistory> sides = List.of();
         if (stored.isPresent()) {
             Branches branches =
                     Branches.of(stored.get())
                             .withUnrecorded(new UnrecordedForks(log, this::scratch));
             undecided = branches.undecidedWith(situation.lineage());
+            sides = undecided.stream().map(branches::historyOf).toList();
             // Only a new state can mistake the chosen branch for its own.
             if (ledger.snapshots(situation.lineage()).isEmpty()) {
                 abandoned = branches.abandonedWith(situation.lineage());
@@ -250,7 +272,7 @@ public final class EvidenceCollector {
                         earlier(),
                         archived,
                         key.verifyingKey(),
-                        replacedHistories(file, comparisons, undecided));
+                        replacedHistories(file, comparisons, sides));
         return new HistoryEvidence(
                 situation.lineage(),
                 lineages,
@@ -265,8 +287,10 @@ public final class EvidenceCollector {
 
     /// Returns the history that `--latest` restores and those of the undecided branches, if the
     /// snapshot may end up in another lineage.
+    ///
+    /// @param sides the history of each undecided branch
     private List<LostHistory> replacedHistories(
-            SnapshotFile file, List<Comparison> comparisons, List<Branch> undecided)
+            SnapshotFile file, List<Comparison> comparisons, List<StoredHistory> sides)
             throws IOException, InterruptedException {
         VerifyingKey trusted = key.verifyingKey();
         List<Backup> eligible =
@@ -276,9 +300,6 @@ public final class EvidenceCollector {
                                         && !lineages.abandoned(backup.lineage()))
                         .toList();
         Optional<Manifest> latest = DataLossHeuristics.newest(eligible, trusted);
-        if (!situation.ownerMayRestore()) {
-            return List.of();
-        }
         if (latest.isEmpty()) {
             return historyElsewhere(file, comparisons).stream().toList();
         }
@@ -289,52 +310,90 @@ public final class EvidenceCollector {
             return List.of();
         }
         // The snapshot's lineage may have been opened since the listing.
-        var history =
-                new StoredHistory(
-                        backups,
-                        stored.isPresent() ? stored.get().log() : log.catalog(),
-                        repository.lineages(trusted),
-                        trusted);
+        Lineages listed = repository.lineages(trusted);
         var replaced = new ArrayList<LostHistory>();
-        replaced.add(historyUpTo(latest.get(), file, history));
-        for (LineageId branch : undecided.stream().map(Branch::lineage).distinct().toList()) {
-            List<Backup> ofBranch =
-                    eligible.stream().filter(backup -> backup.lineage().equals(branch)).toList();
-            Optional<Manifest> newest = DataLossHeuristics.newest(ofBranch, trusted);
-            if (newest.isPresent() && !branch.equals(lineage)) {
-                replaced.add(historyUpTo(newest.get(), file, history));
+        for (StoredHistory side : sides) {
+            Optional<Backup> newest = side.backups().latest(trusted);
+            if (newest.isPresent()) {
+                replaced.add(historyOf(newest.get().manifest(), side, file, listed));
             }
+        }
+        if (replaced.stream().noneMatch(side -> side.replaced().equals(lineage))) {
+            var all =
+                    stored.isPresent()
+                            ? stored.get()
+                            : new StoredHistory(backups, log.catalog(), listed, trusted);
+            replaced.addFirst(historyOf(latest.get(), Branches.of(all).main(), file, listed));
         }
         return replaced;
     }
 
-    private LostHistory historyUpTo(Manifest newest, SnapshotFile file, StoredHistory history)
+    /// @param latest the newest backup of `history` that may be selected
+    private LostHistory historyOf(
+            Manifest latest, StoredHistory history, SnapshotFile file, Lineages listed)
             throws IOException, InterruptedException {
-        LineageId lineage = newest.lineage();
-        long last = Math.max(newest.revision(), history.log().lastRevision(lineage));
+        LineageId lineage = latest.lineage();
+        Manifest newest = history.newestSnapshot(lineage).orElse(latest);
+        var samples = new SampledPuts(newest, file, new DigestKey(key));
+        // Every cluster starts with the same revision 1.
+        List<RecordedState> past =
+                history.lineages().past(lineage).stream()
+                        .flatMap(each -> history.states(each).stream())
+                        .filter(state -> state.revision() > 1)
+                        .toList();
+        Map<RecordedState, Agreement> byDigest =
+                SnapshotDigests.compare(file, OptionalLong.empty(), past, new DigestKey(key));
+        List<Agreement> sinceNewest =
+                past.stream()
+                        .filter(state ->
+                                state.lineage().equals(lineage)
+                                        && state.revision() >= newest.revision())
+                        .map(byDigest::get)
+                        .toList();
+
+        Agreement end;
+        if (sinceNewest.contains(Agreement.DIFFERENT) || samples.differ()) {
+            end = Agreement.DIFFERENT;
+        } else if (sinceNewest.contains(Agreement.EQUAL)) {
+            end = Agreement.EQUAL;
+        } else {
+            end = compareHashKv(file, newest);
+        }
+        Agreement beginning = Agreement.EQUAL;
+        if (!byDigest.containsValue(Agreement.EQUAL)) {
+            beginning = samples.beginning();
+        }
+        if (beginning == Agreement.NOT_COMPARABLE
+                && differsFromOldest(file, history, lineage, byDigest)) {
+            beginning = Agreement.DIFFERENT;
+        }
         return new LostHistory(
                 lineage,
-                last,
-                sharedPast(file, history, lineage),
-                file.revision() >= last && hasPassedThrough(file, newest),
+                Math.max(newest.revision(), history.log().lastRevision(lineage)),
+                end,
+                beginning,
+                situation.restoredRevision(),
                 backups,
-                history.lineages());
+                listed);
     }
 
-    /// Compares by the digest, and by HashKV, which needs no key and so works after a takeover.
-    private boolean hasPassedThrough(SnapshotFile file, Manifest backup)
+    /// Compares by HashKV, which needs no key and so works after a takeover. A difference counts
+    /// only if neither side was compacted.
+    private static Agreement compareHashKv(SnapshotFile file, Manifest backup)
             throws IOException, InterruptedException {
-        // Every cluster starts with the same revision 1.
-        if (backup.revision() == 1) {
-            return false;
+        if (backup.revision() == 1
+                || !(file.hashKv(backup.revision(), backup.compactRevision())
+                        instanceof HashKv.Hash hash)) {
+            return Agreement.NOT_COMPARABLE;
         }
-        List<RecordedState> state = List.of(RecordedState.of(backup));
-        if (SnapshotDigests.compare(file, OptionalLong.empty(), state, new DigestKey(key))
-                .containsValue(Agreement.EQUAL)) {
-            return true;
+        if (hash.matches((int) backup.hashKv())) {
+            return Agreement.EQUAL;
         }
-        return file.hashKv(backup.revision(), backup.compactRevision()) instanceof HashKv.Hash hash
-                && hash.matches((int) backup.hashKv());
+        boolean compacted = backup.compactRevision() > 0 || file.state().compactRevision() > 0;
+        if (!compacted && hash.contradicts((int) backup.hashKv())) {
+            return Agreement.DIFFERENT;
+        }
+        return Agreement.NOT_COMPARABLE;
     }
 
     /// Returns the history that only the state knows, because this store was emptied or is another
@@ -358,39 +417,29 @@ public final class EvidenceCollector {
                         end.lineage(),
                         end.revision(),
                         Agreement.NOT_COMPARABLE,
-                        /* hasLatest= */ false,
+                        Agreement.NOT_COMPARABLE,
+                        situation.restoredRevision(),
                         backups,
                         lineages));
     }
 
-    /// Returns whether the snapshot has passed through any state of a lineage or its past. If it
-    /// differs from the lineage's oldest backup, it differs from all later ones.
-    private Agreement sharedPast(SnapshotFile file, StoredHistory history, LineageId lineage)
+    /// Returns whether the snapshot differs from the oldest state of a lineage, or ends before it.
+    private boolean differsFromOldest(
+            SnapshotFile file,
+            StoredHistory history,
+            LineageId lineage,
+            Map<RecordedState, Agreement> byDigest)
             throws IOException, InterruptedException {
-        // Every cluster starts with the same revision 1.
-        List<RecordedState> states =
-                history.lineages().past(lineage).stream()
-                        .flatMap(each -> history.states(each).stream())
-                        .filter(state -> state.revision() > 1)
-                        .toList();
-        Map<RecordedState, Agreement> results =
-                SnapshotDigests.compare(file, OptionalLong.empty(), states, new DigestKey(key));
-        if (results.containsValue(Agreement.EQUAL)) {
-            return Agreement.EQUAL;
-        }
         Optional<RecordedState> oldest =
-                states.stream()
+                byDigest.keySet().stream()
                         .filter(state -> state.lineage().equals(lineage))
                         .min(RecordedState.BY_REVISION);
-        if (oldest.map(results::get).equals(Optional.of(Agreement.DIFFERENT))
-                || differingByHashKv(file, history, lineage).isPresent()) {
-            return Agreement.DIFFERENT;
-        }
-        return Agreement.NOT_COMPARABLE;
+        return oldest.map(byDigest::get).equals(Optional.of(Agreement.DIFFERENT))
+                || differingByHashKv(file, history, lineage).isPresent();
     }
 
     /// Returns the oldest backup with data if its digest has an earlier key, and its HashKV
-    /// differs. HashKV needs no key, but it is comparable only if neither side was compacted.
+    /// differs.
     private Optional<RecordedState> differingByHashKv(
             SnapshotFile file, StoredHistory history, LineageId lineage)
             throws IOException, InterruptedException {
@@ -398,17 +447,12 @@ public final class EvidenceCollector {
                 history.snapshots(lineage).stream()
                         .filter(snapshot -> snapshot.revision() > 1)
                         .min(Comparator.comparingLong(Manifest::revision));
-        if (oldest.isEmpty() || new DigestKey(key).canCompare(oldest.get().keyspace().digest())) {
+        if (oldest.isEmpty()
+                || new DigestKey(key).canCompare(oldest.get().keyspace().digest())
+                || compareHashKv(file, oldest.get()) != Agreement.DIFFERENT) {
             return Optional.empty();
         }
-        Manifest backup = oldest.get();
-        if (backup.compactRevision() > 0 || file.state().compactRevision() > 0) {
-            return Optional.empty();
-        }
-        boolean differs =
-                file.hashKv(backup.revision(), backup.compactRevision()) instanceof HashKv.Hash hash
-                        && hash.contradicts((int) backup.hashKv());
-        return differs ? Optional.of(RecordedState.of(backup)) : Optional.empty();
+        return oldest.map(RecordedState::of);
     }
 
     private List<Comparison> compare(
@@ -436,6 +480,23 @@ public final class EvidenceCollector {
         }
         for (Entry end : endsToDownload(history, branches, byDigest, report.revision())) {
             byLastWrites.put(RecordedState.of(end.segment()), compareLastEvents(end, file, report));
+        }
+
+        for (LineageId lineage : candidates()) {
+            Optional<Manifest> newest = history.newestSnapshot(lineage);
+            if (newest.isPresent()
+                    && byDigest.get(RecordedState.of(newest.get())) == Agreement.NOT_COMPARABLE
+                    && new SampledPuts(newest.get(), file, new DigestKey(key)).differ()) {
+                byLastWrites.put(RecordedState.of(newest.get()), Agreement.DIFFERENT);
+            }
+        }
+        // A playbook can end two installations with the same write.
+        if (ownSnapshots.stream().anyMatch(own -> byLastWrites.get(own) == Agreement.DIFFERENT)) {
+            byLastWrites
+                    .entrySet()
+                    .removeIf(result ->
+                            result.getKey().lineage().equals(situation.lineage())
+                                    && result.getValue() == Agreement.EQUAL);
         }
 
         if (ownSnapshots.isEmpty()) {

@@ -66,8 +66,8 @@ public record HistoryEvidence(
     /// @param byDigest by the keyspace digest, which a compaction makes incomparable
     /// @param byWatch equal if the archiver has followed the cluster through the state without a
     ///   break, and different if it has found other data there
-    /// @param byLastWrites by the last writes before the state, which may outlast a compaction; see
-    ///   [ArchiveEnd] and [SnapshotEnd]
+    /// @param byLastWrites by the last writes of keys before the state, which may outlast a
+    ///   compaction; see [ArchiveEnd], [SnapshotEnd] and [SampledPuts]
     public record Comparison(
             RecordedState state,
             Writer writer,

@@ -2,10 +2,13 @@ package dev.quorate.backup.history;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 
+import dev.quorate.Remedy;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.manager.plan.model.RestoreSuggestion;
+import dev.quorate.manager.spec.ClusterSpec;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -42,11 +45,29 @@ public record HistoryFindings(
     ///
     /// @param revision the end of that history
     /// @param since when the first backup without it was taken
-    public record Loss(long revision, Instant since) {
+    /// @param undecidedLineage the lineage of that history, if `--latest` refuses to choose it
+    public record Loss(long revision, Instant since, Optional<LineageId> undecidedLineage) {
+
+        public String describe() {
+            if (undecidedLineage.isPresent()) {
+                return LostHistory.describeUndecided(revision);
+            }
+            return LostHistory.describe(revision);
+        }
+
+        /// Returns the commands that restore the history into the running cluster.
+        public Remedy restore(ClusterSpec spec) {
+            if (undecidedLineage.isPresent()) {
+                return RestoreSuggestion.afterLoss(
+                        spec, "--to-revision", undecidedLineage.get() + "@" + revision);
+            }
+            return RestoreSuggestion.afterLoss(spec, "--latest");
+        }
 
         static Optional<Loss> of(StoredHistory history) {
             Optional<Backup> newest = history.backups().afterLostHistory(history.trusted());
-            Optional<RecoveryWindow.Range> latest = history.latest();
+            RecoveryWindow window = history.window();
+            Optional<RecoveryWindow.Range> latest = window.latest();
             if (newest.isEmpty() || latest.isEmpty()) {
                 return Optional.empty();
             }
@@ -55,7 +76,12 @@ public record HistoryFindings(
                             .filter(backup -> backup.lineage().equals(newest.get().lineage()))
                             .findFirst()
                             .orElseThrow();
-            return Optional.of(new Loss(latest.get().last(), first.manifest().takenAt()));
+            Optional<LineageId> undecided = Optional.empty();
+            if (window.undecided()) {
+                undecided = Optional.of(latest.get().lineage());
+            }
+            return Optional.of(
+                    new Loss(latest.get().last(), first.manifest().takenAt(), undecided));
         }
     }
 

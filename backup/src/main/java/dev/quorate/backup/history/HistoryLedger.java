@@ -1,5 +1,6 @@
 package dev.quorate.backup.history;
 
+import dev.quorate.Remedy;
 import dev.quorate.Warning;
 import dev.quorate.backup.catalog.ArchiveMatch;
 import dev.quorate.backup.catalog.BranchChoice;
@@ -24,6 +25,7 @@ import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.plan.model.RestoreSuggestion;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.state.ClusterEvent;
@@ -107,6 +109,22 @@ public record HistoryLedger(StoredClusterState state, String store) {
     /// Returns the findings of the last listing; empty if there is none or the record is corrupt.
     public static Optional<HistoryFindings> findings(StoredClusterState state) throws IOException {
         return findingsFile(state).readIfValid();
+    }
+
+    /// Returns the commands that restore the history that a cluster has lost.
+    public static Remedy restoreAfterLoss(Cluster cluster) throws IOException {
+        Optional<HistoryFindings.Loss> loss =
+                findings(cluster.state()).flatMap(HistoryFindings::lost);
+        if (loss.isPresent()) {
+            return loss.get().restore(cluster.spec());
+        }
+        return RestoreSuggestion.afterLoss(cluster.spec(), "--latest");
+    }
+
+    /// Returns the history for status: the main one, or this manager's side of an undecided fork.
+    public StoredHistory ownHistory(StoredHistory all) throws IOException {
+        var branches = Branches.of(all);
+        return lastLineage().map(branches::seenFrom).orElseGet(branches::main);
     }
 
     /// Returns the recent snapshots of a lineage that are not disputed, oldest first.

@@ -7,39 +7,43 @@ import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.certs.VerifyingKey;
 
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 
-/// Decides whether a snapshot of an adopted cluster may take the place of the backups in another
-/// lineage. After a disaster, the owner's installer creates an empty etcd under the old name.
+/// Keeps other data from becoming `--latest` without an operator: the empty etcd that an installer
+/// creates after a disaster, a rollback, or another cluster at the same endpoints.
 ///
 /// The key count is no evidence, because a new control plane has as many keys as a small old one.
 /// Neither is an equal cluster ID, which etcd derives from the addresses and the cluster token. The
 /// first of these rules that applies decides:
 ///
 /// 1. The lineage has a backup that may be selected, or is a minority or one side of a fork.
-///    Nothing is replaced. The same holds if the real cluster has returned with its data.
-/// 2. The lineage has lost the history before, or was restored from one that has. It is **still
-///    lost** however far it grows, unless a restore has raised its revision since.
-/// 3. The revision shows a restore; see [#showsRestore]. The history is **not lost**.
-/// 4. At most half of the revisions are left. It is **lost**.
-/// 5. The data has passed through a backed-up state, and is **not lost**. Or it differs even from
-///    the oldest backup, and is **lost**.
-/// 6. Nothing is comparable. It is **lost** if the cluster has another ID, or had lost it before
-///    and still has that data.
+///    **Nothing is replaced.**
+/// 2. Quorate has restored a point that an operator has named. The history is **not lost**.
+/// 3. The lineage has lost the history before, or an undo or a recovery has returned to one that
+///    has. It is **still lost** however far it grows, unless a restore has raised its revision.
+/// 4. The revision shows a restore, or the data is not known to be other data. It is **not lost**.
+/// 5. The data is plainly a fresh installation. It is **lost**, and `--latest` is the earlier data.
+/// 6. The data starts a branch among several writers. That **fork** already needs a choice.
+/// 7. Otherwise the history is **undecided**, and `--latest` refuses.
 ///
-/// @param replaced the lineage of the newest backup that may be selected
+/// @param replaced the lineage that `--latest` restores
 /// @param lastRevision the end of that lineage
-/// @param past whether the snapshot shares any data with that lineage
-/// @param hasLatest whether the snapshot has passed through that newest backup, and reached the end
+/// @param end whether the snapshot has passed through the newest backup and the later archive
+/// @param beginning whether the snapshot shares any past with that lineage
+/// @param restoredRevision the first revision that the snapshot's lineage served, if this manager
+///   has begun it with a point that an operator has named
 /// @param lineages with the snapshot's own, unless its verdict opens one
 public record LostHistory(
         LineageId replaced,
         long lastRevision,
-        Agreement past,
-        boolean hasLatest,
+        Agreement end,
+        Agreement beginning,
+        OptionalLong restoredRevision,
         Catalog backups,
         Lineages lineages) {
 
@@ -53,9 +57,10 @@ public record LostHistory(
         return revision <= backedUp / 2;
     }
 
-    /// Returns whether a revision is one that a restore has raised. No new installation has one.
-    public static boolean showsRestore(long revision) {
-        return revision >= REVISION_BUMP;
+    /// Returns whether a restore has raised a revision since a backup. Half a bump is enough,
+    /// because the restored snapshot may be older than that backup.
+    public static boolean showsRestore(long revision, long backedUp) {
+        return revision - backedUp >= REVISION_BUMP / 2;
     }
 
     /// Describes the loss for the operator.
@@ -66,11 +71,30 @@ public record LostHistory(
                 .formatted(backedUp);
     }
 
+    /// Like [#describe], for data that may have replaced the history on purpose.
+    public static String describeUndecided(long backedUp) {
+        return "the cluster was restored or re-created outside Quorate, and does not continue the backups, which reach revision %d; --latest refuses until you choose the earlier or the present data"
+                .formatted(backedUp);
+    }
+
     Optional<Suspicion> suspicion(Continuity continuity, long revision, VerifyingKey trusted) {
-        if (hasLatest || !replaces(continuity, trusted) || !isLost(continuity, revision, trusted)) {
+        if (!replaces(continuity, trusted) || isNamedRestore(continuity, revision)) {
             return Optional.empty();
         }
-        return Optional.of(new Suspicion(Suspicion.Cause.HISTORY_LOST, describe(lastRevision)));
+        Optional<Suspicion> earlier = earlierLoss(continuity, revision, trusted);
+        if (earlier.isPresent()) {
+            return earlier;
+        }
+        if (showsRestore(revision, lastRevision) || !isOtherData(continuity, revision)) {
+            return Optional.empty();
+        }
+        if (lostMost(revision, lastRevision) || beginning == Agreement.DIFFERENT) {
+            return Optional.of(new Suspicion(Suspicion.Cause.HISTORY_LOST, describe(lastRevision)));
+        }
+        if (continuity instanceof Continuity.Unconfirmed && continuity.opensLineage()) {
+            return Optional.empty();
+        }
+        return Optional.of(Suspicion.ofUndecidedLoss(describeUndecided(lastRevision)));
     }
 
     /// Returns whether `--latest` could move to the snapshot's lineage. It never moves to a
@@ -92,42 +116,56 @@ public record LostHistory(
         return !diverged && backupsOf(lineage).noneMatch(backup -> backup.selectable(trusted));
     }
 
-    private boolean isLost(Continuity continuity, long revision, VerifyingKey trusted) {
-        LineageId lineage = continuity.lineage();
-        if (!continuity.opensLineage() && isStillLost(lineage, revision, trusted)) {
-            return true;
-        }
-        if (showsRestore(revision)) {
-            return false;
-        }
-        if (lostMost(revision, lastRevision)) {
-            return true;
-        }
-        return switch (past) {
-            case EQUAL -> false;
-            case DIFFERENT -> true;
-            case NOT_COMPARABLE ->
-                    !lineage.clusterId().equals(replaced.clusterId())
-                            || (backups.afterLostHistory(trusted).isPresent()
-                                    && !(continuity instanceof Continuity.RolledBack));
-        };
+    private boolean isNamedRestore(Continuity continuity, long revision) {
+        return restoredRevision.isPresent()
+                && revision >= restoredRevision.getAsLong()
+                && restoredLineage(continuity).isPresent();
     }
 
-    private boolean isStillLost(LineageId lineage, long revision, VerifyingKey trusted) {
-        if (backups.isLost(lineage, trusted)) {
-            // After a restore with the same cluster ID, nothing may be left to contradict the
-            // lineage.
-            return backupsOf(lineage)
-                    .filter(backup -> backup.signatureStatus().isSignedBy(trusted))
-                    .anyMatch(
-                            backup -> revision - backup.manifest().revision() < REVISION_BUMP / 2);
+    /// Returns the lineage whose data Quorate has restored into the snapshot's lineage.
+    private Optional<LineageId> restoredLineage(Continuity continuity) {
+        if (continuity.opensLineage()) {
+            return Optional.empty();
         }
-        // An undo or a quorum recovery raises the revision too, but returns no earlier data.
-        return lineages.manifest(lineage)
+        return lineages.manifest(continuity.lineage())
                 .filter(LineageManifest::first)
                 .flatMap(LineageManifest::origin)
-                .filter(origin -> backups.isLost(origin.lineage(), trusted))
-                .isPresent();
+                .map(LineageOrigin::lineage);
+    }
+
+    /// Returns the suspicion of an earlier backup of the same data.
+    private Optional<Suspicion> earlierLoss(
+            Continuity continuity, long revision, VerifyingKey trusted) {
+        if (continuity.opensLineage()) {
+            return Optional.empty();
+        }
+        Optional<Backup> own = backups.lastLoss(continuity.lineage(), trusted);
+        if (own.isPresent()) {
+            // After a restore with the same cluster ID, nothing may be left to contradict the
+            // lineage.
+            return own.filter(last -> !showsRestore(revision, last.manifest().revision()))
+                    .flatMap(last -> last.manifest().loss());
+        }
+        // An undo or a quorum recovery raises the revision too, but returns no earlier data.
+        return restoredLineage(continuity)
+                .flatMap(origin -> backups.lastLoss(origin, trusted))
+                .flatMap(last -> last.manifest().loss());
+    }
+
+    private boolean isOtherData(Continuity continuity, long revision) {
+        boolean otherId = !continuity.lineage().clusterId().equals(replaced.clusterId());
+        if (otherId || revision < lastRevision) {
+            return true;
+        }
+        if (end != Agreement.NOT_COMPARABLE) {
+            return end == Agreement.DIFFERENT;
+        }
+        // Data that differs from an earlier replacement may be the real cluster, which has
+        // returned.
+        if (continuity instanceof Continuity.RolledBack) {
+            return continuity.lineage().equals(replaced);
+        }
+        return lineages.closed(replaced);
     }
 
     private Stream<Backup> backupsOf(LineageId lineage) {

@@ -73,11 +73,6 @@ public record StoredHistory(
         return RecoveryWindow.of(backups, log, lineages.manifests(), trusted);
     }
 
-    /// Returns the range whose end `--latest` restores.
-    public Optional<RecoveryWindow.Range> latest() {
-        return RecoveryWindow.ofSelectable(backups, log, trusted).latest();
-    }
-
     /// Returns the losses that wait for an operator: the recorded ones, and revisions that are
     /// missing from the recovery window without a record.
     ///
@@ -106,6 +101,12 @@ public record StoredHistory(
         return evidence().snapshots().stream()
                 .filter(snapshot -> snapshot.lineage().equals(lineage))
                 .toList();
+    }
+
+    /// Returns the one of those [#snapshots] that has the highest revision.
+    Optional<Manifest> newestSnapshot(LineageId lineage) {
+        return snapshots(lineage).stream()
+                .max(Comparator.comparingLong(Manifest::revision).thenComparing(Manifest::id));
     }
 
     /// Returns the states that a lineage's objects record, except those that are known to be wrong.

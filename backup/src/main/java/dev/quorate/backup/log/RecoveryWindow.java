@@ -22,19 +22,24 @@ import java.util.TreeSet;
 import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Answers what can be restored. Status, `backup status`, restore plans, the metrics and the
 /// dashboard all read this type, and only [#of] computes it.
 ///
-/// The window spans all lineages of a history. The most recently written range is [#latest], and
+/// The window spans all lineages of a history. [#latest] is the range that `--latest` restores, and
 /// [#unbroken] follows it back through restores and rollbacks, up to the first missing revision.
 /// The caller must first remove abandoned branches and minorities, as `Branches` does.
 ///
 /// @param ranges the restorable ranges, sorted by lineage and revision; adjacent ranges are merged
 /// @param missing the missing revisions between the ranges of a lineage
 /// @param lastDrill the last drill that the store records
+/// @param skipped present if `--latest` does not restore the most recently written range
 public record RecoveryWindow(
-        List<Range> ranges, List<MissingRange> missing, Optional<LatestDrill> lastDrill) {
+        List<Range> ranges,
+        List<MissingRange> missing,
+        Optional<LatestDrill> lastDrill,
+        Optional<Skipped> skipped) {
 
     public static final RecoveryWindow EMPTY =
             new RecoveryWindow(List.of(), List.of(), Optional.empty());
@@ -50,6 +55,18 @@ public record RecoveryWindow(
         ranges = List.copyOf(ranges);
         missing = List.copyOf(missing);
     }
+
+    /// Creates a window that needs no suspect backup.
+    public RecoveryWindow(
+            List<Range> ranges, List<MissingRange> missing, Optional<LatestDrill> lastDrill) {
+        this(ranges, missing, lastDrill, Optional.empty());
+    }
+
+    /// Says what takes the place of the newest revisions, which need a suspect backup.
+    ///
+    /// @param latest the most recently written range that needs none
+    /// @param undecided see [Catalog#undecided]
+    public record Skipped(Optional<Range> latest, boolean undecided) {}
 
     /// Revisions that can be restored.
     ///
@@ -88,6 +105,10 @@ public record RecoveryWindow(
 
         public boolean contains(long revision) {
             return revisions.contains(revision);
+        }
+
+        private boolean endsLike(Range other) {
+            return lineage().equals(other.lineage()) && last() == other.last();
         }
     }
 
@@ -138,11 +159,24 @@ public record RecoveryWindow(
     /// @param trusted the key that must have signed a snapshot
     public static RecoveryWindow of(
             Catalog backups, LogCatalog log, List<LineageManifest> records, VerifyingKey trusted) {
-        return of(backups, log, records, backup -> backup.canBeBase(trusted));
+        RecoveryWindow all = of(backups, log, records, backup -> backup.canBeBase(trusted));
+        if (backups.backups().stream().noneMatch(Backup::awaitsAcceptance)) {
+            return all;
+        }
+        Optional<Range> latest =
+                of(backups, log, records, backup -> backup.selectable(trusted)).latest();
+        boolean undecided = !backups.undecided(trusted).isEmpty();
+        if (!undecided && latest.isPresent() && latest.get().endsLike(all.latest().orElseThrow())) {
+            return all;
+        }
+        return new RecoveryWindow(
+                all.ranges,
+                all.missing,
+                all.lastDrill,
+                Optional.of(new Skipped(latest, undecided)));
     }
 
-    /// Returns the revisions that need no suspect snapshot. `--latest` and retention rely only on
-    /// those.
+    /// Returns the revisions that need no suspect snapshot. Retention relies only on those.
     public static RecoveryWindow ofSelectable(
             Catalog backups, LogCatalog log, VerifyingKey trusted) {
         return of(backups, log, List.of(), backup -> backup.selectable(trusted));
@@ -344,16 +378,39 @@ public record RecoveryWindow(
         return missing.stream().filter(range -> !range.intended()).toList();
     }
 
-    /// Returns the range that ends with the latest restorable point.
+    /// Returns the range that ends with the latest restorable point, which needs no suspect backup.
+    /// `--latest` restores that point, unless the window is [#undecided].
     public Optional<Range> latest() {
+        if (skipped.isPresent()) {
+            return skipped.get().latest();
+        }
         return newest().stream().findFirst();
+    }
+
+    /// Returns whether an operator has yet to choose between [#latest] and the data that has
+    /// replaced it.
+    public boolean undecided() {
+        return skipped.filter(Skipped::undecided).isPresent();
+    }
+
+    /// Returns [#latest], and the last range of each earlier lineage, most recently written first.
+    private List<Range> fromLatest() {
+        Optional<Range> latest = latest();
+        if (latest.isEmpty()) {
+            return List.of();
+        }
+        Stream<Range> earlier =
+                newest().stream()
+                        .dropWhile(range -> !range.lineage().equals(latest.get().lineage()))
+                        .skip(1);
+        return Stream.concat(latest.stream(), earlier).toList();
     }
 
     /// Returns [#latest] and the ranges of earlier lineages that lead to it without a missing
     /// revision, oldest first.
     public List<Range> unbroken() {
         var unbroken = new ArrayList<Range>();
-        for (Range range : newest()) {
+        for (Range range : fromLatest()) {
             if (!unbroken.isEmpty() && !leadsTo(range, unbroken.getFirst())) {
                 break;
             }
@@ -403,7 +460,7 @@ public record RecoveryWindow(
     /// Returns the last restorable point in time of the lineages that a gap separates from the
     /// [#unbroken] ranges.
     public Optional<Instant> endOfEarlierLineages() {
-        return newest().stream().skip(unbroken().size()).findFirst().map(Range::end);
+        return fromLatest().stream().skip(unbroken().size()).findFirst().map(Range::end);
     }
 
     /// Returns the last range of each lineage, most recently written lineage first. Within a

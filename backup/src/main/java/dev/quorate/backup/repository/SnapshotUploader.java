@@ -8,6 +8,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.backup.catalog.KeyCheckValue;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.Manifest.Auth;
+import dev.quorate.backup.catalog.Manifest.Sample;
 import dev.quorate.backup.catalog.Manifest.Source;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.Suspicion;
@@ -117,11 +118,17 @@ public final class SnapshotUploader {
     /// The result of a successful check.
     ///
     /// @param report the verification report of the file, including its trailer
-
-    public record Checked(SnapshotReport report, List<Suspicion> suspicions) {
+    /// @param samples with plain digests
+    public record Checked(SnapshotReport report, List<Suspicion> suspicions, List<Sample> samples) {
 
         public Checked {
             suspicions = List.copyOf(suspicions);
+            samples = List.copyOf(samples);
+        }
+
+        /// Creates the result for a file that no later snapshot continues, such as an import.
+        public Checked(SnapshotReport report, List<Suspicion> suspicions) {
+            this(report, suspicions, List.of());
         }
 
         private ContentDigest raw() {
@@ -269,8 +276,20 @@ public final class SnapshotUploader {
                 new Manifest.Keyspace(
                         digest,
                         checked.suspicions().stream().anyMatch(Suspicion::disputes),
-                        WriterId.ofThisProcess()),
+                        WriterId.ofThisProcess(),
+                        publish(checked.samples(), draft.recipients().any())),
                 token);
+    }
+
+    private Optional<List<Sample>> publish(List<Sample> samples, boolean encrypted) {
+        if (samples.isEmpty()) {
+            return Optional.empty();
+        }
+        if (!encrypted) {
+            return Optional.of(samples);
+        }
+        var digestKey = new DigestKey(key);
+        return Optional.of(samples.stream().map(sample -> sample.keyedWith(digestKey)).toList());
     }
 
     private OperatorException alreadyExists(ObjectKey object) {

@@ -55,8 +55,8 @@ import java.util.stream.Collectors;
 ///
 /// [#plan] changes nothing:
 ///
-/// 1. Read the main branch of the history. Refuse if the history has forked and no branch, or
-///    another manager's branch, is chosen.
+/// 1. Read the main branch of the history. Refuse while an operator has yet to choose between
+///    histories, or has chosen another manager's branch.
 /// 2. Let [RetentionPolicy] select the expired backups among those that the cluster has signed, and
 ///    [SegmentRetentionPlan] the expired segments. If [Thinning] is enabled, add the snapshots that
 ///    an earlier snapshot and the archive can replace. Add incomplete uploads older than a day.
@@ -200,7 +200,8 @@ public final class Pruner {
     /// Returns the history that retention applies to. The objects of other branches stay, and never
     /// take the place of the cluster's own.
     ///
-    /// @throws OperatorException [ErrorCode#HISTORY_FORKED] until an operator has chosen a branch
+    /// @throws OperatorException [ErrorCode#HISTORY_FORKED] or [ErrorCode#HISTORY_REPLACED] until
+    ///   an operator has chosen a history
     private StoredHistory mainHistory() throws IOException {
         var stored = StoredHistory.read(backups, log, key.verifyingKey());
         stored.requireKnownLineages("cannot prune");
@@ -216,7 +217,17 @@ public final class Pruner {
             throw forked(
                     "an operator has chosen another branch of the backups than this manager's");
         }
-        return branches.main();
+        StoredHistory main = branches.main();
+        if (!main.backups().undecided(key.verifyingKey()).isEmpty()) {
+            throw ErrorCode.HISTORY_REPLACED.error(
+                    "cannot prune: the cluster was restored or re-created outside Quorate, and"
+                            + " neither the earlier nor the present data is chosen",
+                    "Nothing was removed.",
+                    Subcommand.CLUSTER_STATUS
+                            .on(backups.cluster())
+                            .comment("prints the command for each choice"));
+        }
+        return main;
     }
 
     private OperatorException forked(String cause) {

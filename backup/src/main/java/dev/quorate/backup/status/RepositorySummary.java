@@ -2,6 +2,8 @@ package dev.quorate.backup.status;
 
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.LatestDrill;
@@ -36,6 +38,7 @@ import java.util.stream.Stream;
 /// @param baseMissing whether the newest archived changes have no base snapshot that may be
 ///   selected automatically
 /// @param store the store's ID
+/// @param lineages all that the store has, also those of other branches; absent in states of 0.1.0
 public record RepositorySummary(
         int format,
         Instant at,
@@ -46,7 +49,8 @@ public record RepositorySummary(
         long storedBytes,
         Optional<Long> restoreMillis,
         boolean baseMissing,
-        String store) {
+        String store,
+        Optional<List<LineageId>> lineages) {
     private static final int FORMAT = 1;
 
     public RepositorySummary {
@@ -88,7 +92,8 @@ public record RepositorySummary(
             VerifyingKey trusted,
             Optional<Duration> restore,
             Instant now,
-            String store) {
+            String store,
+            Lineages lineages) {
         var newest =
                 catalog.backups().stream()
                         .filter(backup -> backup.selectable(trusted))
@@ -103,7 +108,16 @@ public record RepositorySummary(
                 storedBytes(catalog, log, trusted),
                 restore.map(Duration::toMillis),
                 baseMissing(log, RecoveryWindow.ofSelectable(catalog, log, trusted)),
-                store);
+                store,
+                Optional.of(lineages.manifests().stream().map(LineageManifest::lineage).toList()));
+    }
+
+    /// Returns whether `--latest` ignores a lineage, such as that of an emptied member. A lineage
+    /// that began after the listing is not known to be ignored.
+    public boolean ignores(LineageId lineage) {
+        boolean listed = lineages.orElse(List.of()).contains(lineage);
+        return listed
+                && window.latest().filter(latest -> !latest.lineage().equals(lineage)).isPresent();
     }
 
     /// Orders items by time, but ranks future times lowest, because they come from a clock that ran

@@ -54,6 +54,21 @@ public class DataLossHeuristicsTest {
     }
 
     static Manifest manifest(LineageId lineage, SnapshotStats figures, List<Suspicion> suspicions) {
+        return manifest(lineage, figures, suspicions, -1, Optional.empty());
+    }
+
+    static Manifest manifest(
+            SnapshotStats figures, long compactRevision, Optional<List<Manifest.Sample>> samples) {
+        return manifest(
+                new LineageId("00000000000000c1-aa"), figures, List.of(), compactRevision, samples);
+    }
+
+    private static Manifest manifest(
+            LineageId lineage,
+            SnapshotStats figures,
+            List<Suspicion> suspicions,
+            long compactRevision,
+            Optional<List<Manifest.Sample>> samples) {
         var digest = new ContentDigest("0".repeat(64), 100);
         return new Manifest(
                 "dev",
@@ -64,7 +79,7 @@ public class DataLossHeuristicsTest {
                 "3.6.0",
                 new Manifest.Source("dev-1", new MemberId(1), figures.revision()),
                 figures.revision(),
-                -1,
+                compactRevision,
                 figures.keys(),
                 42,
                 digest,
@@ -76,7 +91,7 @@ public class DataLossHeuristicsTest {
                 figures.takenAt(),
                 suspicions,
                 new Manifest.Keyspace(
-                        PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")),
+                        PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1"), samples),
                 Optional.empty());
     }
 

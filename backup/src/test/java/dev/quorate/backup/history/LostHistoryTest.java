@@ -27,6 +27,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 class LostHistoryTest {
     private static final VerifyingKey KEY = SigningKey.create().verifyingKey();
@@ -40,6 +41,8 @@ class LostHistoryTest {
     private final List<LineageManifest> opened = new ArrayList<>();
     private final Manifest latest = store(REAL, END, List.of());
 
+    private OptionalLong restoredRevision = OptionalLong.empty();
+
     private Manifest store(LineageId lineage, long revision, List<Suspicion> suspicions) {
         var stats =
                 new DataLossHeuristics.SnapshotStats(
@@ -49,20 +52,42 @@ class LostHistoryTest {
         return manifest;
     }
 
-    /// Stores a snapshot, and returns whether it has lost the history.
-    private boolean take(LineageId lineage, long revision, Agreement past) {
-        var catalog =
-                new Catalog("dev", backups, List.of(), List.of(), UnreadObjects.NONE, List.of());
+    /// What a snapshot means for `--latest`.
+    enum Outcome {
+        LATEST,
+        LOST,
+        UNDECIDED
+    }
+
+    private Catalog catalog() {
+        return new Catalog("dev", backups, List.of(), List.of(), UnreadObjects.NONE, List.of());
+    }
+
+    /// Stores a snapshot that shares either all of the backups or nothing with them.
+    private Outcome take(LineageId lineage, long revision, Agreement past) {
+        return take(new Continuity.Continues(lineage), revision, past, past);
+    }
+
+    private Outcome take(Continuity continuity, long revision, Agreement end, Agreement beginning) {
         Optional<Suspicion> found =
                 new LostHistory(
                                 latest.lineage(),
                                 END,
-                                past,
-                                false,
-                                catalog,
+                                end,
+                                beginning,
+                                restoredRevision,
+                                catalog(),
                                 Lineages.of(opened, List.of()))
-                        .suspicion(new Continuity.Continues(lineage), revision, KEY);
-        return store(lineage, revision, found.stream().toList()).lostHistory();
+                        .suspicion(continuity, revision, KEY);
+        LineageId lineage =
+                continuity.opensLineage()
+                        ? Lineages.successor(continuity.lineage())
+                        : continuity.lineage();
+        Manifest stored = store(lineage, revision, found.stream().toList());
+        if (stored.undecided()) {
+            return Outcome.UNDECIDED;
+        }
+        return stored.lostHistory() ? Outcome.LOST : Outcome.LATEST;
     }
 
     private void restoreFrom(LineageId origin) {
@@ -77,34 +102,59 @@ class LostHistoryTest {
 
     @ParameterizedTest
     @CsvSource({
-        "true, 500, EQUAL, true",
-        "true, 501, EQUAL, false",
-        "true, 501, NOT_COMPARABLE, false",
-        "true, 2000, DIFFERENT, true",
-        "false, 2000, NOT_COMPARABLE, true",
-        "false, 1000, EQUAL, false",
-        "false, 1000001000, NOT_COMPARABLE, false"
+        // A fresh installation.
+        "true, 500, DIFFERENT, EQUAL, LOST",
+        "true, 2000, DIFFERENT, DIFFERENT, LOST",
+        "false, 2000, DIFFERENT, DIFFERENT, LOST",
+        // A rollback, or a playbook that has loaded the same keys again.
+        "true, 501, NOT_COMPARABLE, EQUAL, UNDECIDED",
+        "true, 2000, DIFFERENT, EQUAL, UNDECIDED",
+        "false, 1000, EQUAL, EQUAL, UNDECIDED",
+        "false, 2000, NOT_COMPARABLE, NOT_COMPARABLE, UNDECIDED",
+        // Nothing is known against it.
+        "true, 1000, EQUAL, EQUAL, LATEST",
+        "true, 2000, NOT_COMPARABLE, NOT_COMPARABLE, LATEST",
+        // A restore with a bump.
+        "false, 500000999, DIFFERENT, EQUAL, UNDECIDED",
+        "false, 500001000, DIFFERENT, DIFFERENT, LATEST"
     })
     void judgesTheFirstSnapshotOfALineage(
-            boolean sameId, long revision, Agreement past, boolean lost) {
-        assertThat(take(sameId ? SAME_ID : OTHER_ID, revision, past)).isEqualTo(lost);
+            boolean sameId, long revision, Agreement end, Agreement beginning, Outcome outcome) {
+        var continuity = new Continuity.Continues(sameId ? SAME_ID : OTHER_ID);
+
+        assertThat(take(continuity, revision, end, beginning)).isEqualTo(outcome);
+    }
+
+    @Test
+    void rollbackThatOnlyOtherEvidenceShowsIsUndecided() {
+        var rollback = new Continuity.RolledBack(REAL, END, true);
+
+        assertThat(take(rollback, 2000, Agreement.NOT_COMPARABLE, Agreement.NOT_COMPARABLE))
+                .isEqualTo(Outcome.UNDECIDED);
     }
 
     @Test
     void staysLostUntilTheOwnerRestoresAFileWithABump() {
         take(SAME_ID, 5, Agreement.DIFFERENT);
 
-        assertThat(take(SAME_ID, 50_000, Agreement.NOT_COMPARABLE)).isTrue();
-        assertThat(take(SAME_ID, END + REVISION_BUMP, Agreement.NOT_COMPARABLE)).isFalse();
-        assertThat(take(SAME_ID, END + REVISION_BUMP + 1, Agreement.NOT_COMPARABLE)).isFalse();
+        assertThat(take(SAME_ID, 50_000, Agreement.NOT_COMPARABLE)).isEqualTo(Outcome.LOST);
+        assertThat(take(SAME_ID, END + REVISION_BUMP, Agreement.NOT_COMPARABLE))
+                .isEqualTo(Outcome.LATEST);
+        assertThat(take(SAME_ID, END + REVISION_BUMP + 1, Agreement.NOT_COMPARABLE))
+                .isEqualTo(Outcome.LATEST);
     }
 
     @Test
-    void restoreOfTheEarlierDataEndsTheLoss() {
+    void freshInstallationDecidesNoEarlierRollbackButARestoreDoes() {
+        take(new Continuity.Continues(SAME_ID), 900, Agreement.DIFFERENT, Agreement.EQUAL);
         take(OTHER_ID, 5, Agreement.DIFFERENT);
+        assertThat(catalog().undecided(KEY)).containsExactly(SAME_ID);
+
         restoreFrom(REAL);
 
-        assertThat(take(RESTORED, END + REVISION_BUMP, Agreement.NOT_COMPARABLE)).isFalse();
+        assertThat(take(RESTORED, END + REVISION_BUMP, Agreement.NOT_COMPARABLE))
+                .isEqualTo(Outcome.LATEST);
+        assertThat(catalog().undecided(KEY)).isEmpty();
     }
 
     @Test
@@ -112,7 +162,26 @@ class LostHistoryTest {
         take(OTHER_ID, 5, Agreement.DIFFERENT);
         restoreFrom(OTHER_ID);
 
-        assertThat(take(RESTORED, END + REVISION_BUMP, Agreement.NOT_COMPARABLE)).isTrue();
-        assertThat(take(RESTORED, END + REVISION_BUMP + 9, Agreement.NOT_COMPARABLE)).isTrue();
+        assertThat(take(RESTORED, END + REVISION_BUMP, Agreement.NOT_COMPARABLE))
+                .isEqualTo(Outcome.LOST);
+        assertThat(take(RESTORED, END + REVISION_BUMP + 9, Agreement.NOT_COMPARABLE))
+                .isEqualTo(Outcome.LOST);
+    }
+
+    @Test
+    void restoreOfANamedPointIsTheOperatorsChoice() {
+        take(OTHER_ID, 900, Agreement.EQUAL);
+        restoreFrom(OTHER_ID);
+        restoredRevision = OptionalLong.of(900);
+
+        assertThat(take(RESTORED, 900, Agreement.DIFFERENT)).isEqualTo(Outcome.LATEST);
+    }
+
+    @Test
+    void dataThatReplacesARestoreBeforeItsFirstBackupIsNotTakenForIt() {
+        restoreFrom(REAL);
+        restoredRevision = OptionalLong.of(END + REVISION_BUMP);
+
+        assertThat(take(RESTORED, 2000, Agreement.DIFFERENT)).isEqualTo(Outcome.LOST);
     }
 }

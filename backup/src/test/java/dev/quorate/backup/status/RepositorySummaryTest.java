@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import dev.quorate.Problem;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.catalog.VerificationRecord;
@@ -83,7 +84,8 @@ class RepositorySummaryTest {
                 OURS.verifyingKey(),
                 Optional.empty(),
                 day(99),
-                "file:///store");
+                "file:///store",
+                Lineages.NONE);
     }
 
     @Test
@@ -164,7 +166,8 @@ class RepositorySummaryTest {
                 0,
                 Optional.empty(),
                 false,
-                "file:///store");
+                "file:///store",
+                Optional.empty());
     }
 
     @Test

@@ -16,6 +16,8 @@ import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
 
+import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -35,7 +37,7 @@ import java.util.Optional;
                 + " brain stays held. Gaps and mismatches in the archive are accepted in the store,"
                 + " for all machines; restores still refuse their revisions.",
             "After HistoryLost, the cluster's present data becomes --latest, and the earlier"
-                    + " backups expire again.",
+                    + " backups expire again. This needs the cluster's name.",
             "With --backup, accepts only that suspect backup, with its key count or its lost"
                     + " history. Restores then select it, later backups are compared with it, and"
                     + " pruning resumes."
@@ -50,7 +52,7 @@ public final class BackupAcceptLossCommand extends BaseCommand {
                     + " backups expire again.";
 
     private static final String GIVE_UP =
-            "Give up the earlier data, and make the present data the latest";
+            "This gives up the earlier data, and makes the present data the latest.";
 
     @Mixin private ClusterOption option;
     @Mixin private ConfirmOptions confirm;
@@ -62,6 +64,12 @@ public final class BackupAcceptLossCommand extends BaseCommand {
             description =
                     "Accept the key count of this suspect backup, after an intended deletion.")
     private Optional<String> backup = Optional.empty();
+
+    @Option(
+            names = "--confirm",
+            paramLabel = "NAME",
+            description = "Cluster name, to confirm giving up a history that the cluster has lost.")
+    private @Nullable String confirmedName;
 
     private record KeyCountResult(boolean dryRun, String backup, long keys, boolean accepted) {}
 
@@ -104,14 +112,19 @@ public final class BackupAcceptLossCommand extends BaseCommand {
         }
         boolean accept = named.suspect() && !confirm.dryRun;
         if (accept) {
-            terminal.confirm(
-                    confirm,
-                    named.lostHistory()
-                            ? GIVE_UP
-                            : "Accept that the cluster has "
-                                    + Text.count(named.manifest().keys(), "key"));
+            if (named.lostHistory()) {
+                terminal.confirmByName(confirm, confirmedName, cluster.name(), GIVE_UP);
+                text =
+                        "The loss of the history before backup %s is accepted."
+                                .formatted(named.id());
+            } else {
+                terminal.confirm(
+                        confirm,
+                        "Accept that the cluster has "
+                                + Text.count(named.manifest().keys(), "key"));
+                text = "The key count of backup %s is accepted.".formatted(named.id());
+            }
             service.accept(named, caller(), terminal);
-            text = "The key count of backup %s is accepted.".formatted(named.id());
         }
         String line = text;
         terminal.print(
@@ -182,7 +195,11 @@ public final class BackupAcceptLossCommand extends BaseCommand {
                         || lost.isPresent();
         var accept = found && !confirm.dryRun;
         if (accept) {
-            terminal.confirm(confirm, lost.isPresent() ? GIVE_UP : "Stop reporting this loss");
+            if (lost.isPresent()) {
+                terminal.confirmByName(confirm, confirmedName, cluster.name(), GIVE_UP);
+            } else {
+                terminal.confirm(confirm, "Stop reporting this loss");
+            }
             service.acceptLoss(inventory, lineage, caller());
             if (lost.isPresent()) {
                 acceptances.accept(lost.get().newest(), caller(), terminal);

@@ -55,7 +55,7 @@ public final class BackupStatusCommand extends RepositoryCommand {
             terminal().print(result, output.format, this::print);
             window.unusable().forEach(object -> terminal().warning(object.warning()));
             warnOf(window.unread());
-            if (!window.branches().isEmpty() && window.latest().isEmpty()) {
+            if (window.branches().stream().anyMatch(branch -> branch.state().equals("undecided"))) {
                 terminal()
                         .warning(
                                 "the backups have forked: several writers have stored data for this"
@@ -67,17 +67,21 @@ public final class BackupStatusCommand extends RepositoryCommand {
             }
             Remedy next = nextSteps(scope, restorable, result.archive());
             next.ifAny().ifPresent(this::suggest);
-            return next.isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
+            boolean lost = restorable.suspect().filter(Backup::lostHistory).isPresent();
+            return next.isEmpty() && !lost ? ExitCode.DONE : ExitCode.WARNINGS;
         }
     }
 
     private void warnOfSuspect(BackupScope scope, Backup backup) throws IOException {
-        terminal()
-                .warning(
-                        "backup %s is suspect: %s; --latest skips it, but --to-revision and --to-time can use it"
-                                .formatted(
-                                        backup.id(),
-                                        Text.printable(backup.suspicions().getFirst().message())));
+        String warning =
+                "backup %s is suspect: %s"
+                        .formatted(
+                                backup.id(),
+                                Text.printable(backup.suspicions().getFirst().message()));
+        if (!backup.lostHistory()) {
+            warning += "; --latest skips it, but --to-revision and --to-time can use it";
+        }
+        terminal().warning(warning);
         suggestAcceptance(scope, backup);
     }
 

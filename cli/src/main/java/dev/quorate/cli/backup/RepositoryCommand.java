@@ -6,12 +6,12 @@ import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.UnreadObjects;
+import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
-import dev.quorate.manager.plan.model.RestoreSuggestion;
 
 import picocli.CommandLine.Mixin;
 
@@ -72,7 +72,7 @@ abstract class RepositoryCommand extends BaseCommand {
         if (backup.lostHistory()) {
             terminal()
                     .next(
-                            RestoreSuggestion.afterLoss(scope.cluster().orElseThrow().spec())
+                            HistoryLedger.restoreAfterLoss(scope.cluster().orElseThrow())
                                     .or(backup.acceptLoss()));
         } else {
             backup.acceptLoss().ifAny().ifPresent(terminal()::next);

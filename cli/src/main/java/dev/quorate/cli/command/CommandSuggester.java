@@ -91,6 +91,10 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
         }
         String name = option.longestName();
         List<String> words = wordsWithout(REPLACED.contains(name) ? Set.of(name) : Set.of());
+        // A command has one target.
+        if (name.equals("--to-revision")) {
+            words.remove("--latest");
+        }
         // One reason covers all overrides.
         int reason = added.indexOf("--reason");
         boolean hasReason =

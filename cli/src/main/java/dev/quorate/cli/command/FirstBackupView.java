@@ -10,7 +10,6 @@ import dev.quorate.backup.history.Branch;
 import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.plan.model.RestoreSuggestion;
 import dev.quorate.manager.spec.Capability;
 
 import java.io.IOException;
@@ -32,7 +31,11 @@ public record FirstBackupView(
                                 backup.id(),
                                 backup.origin().revision(),
                                 backup.verification().level()));
-        if (backup.source().lostHistory()) {
+        if (backup.source().manifest().undecided()) {
+            terminal.data(
+                    "This etcd does not continue the backups. None is deleted, and --latest refuses"
+                            + " until you choose the earlier or the present data.");
+        } else if (backup.source().lostHistory()) {
             terminal.data(
                     "This etcd does not have the data in the backups. The earlier backups stay the"
                             + " latest, and none is deleted.");
@@ -95,7 +98,7 @@ public record FirstBackupView(
                     "if the backups have users, the restore first checks Quorate's login against"
                             + " them");
         }
-        Remedy restore = RestoreSuggestion.afterLoss(cluster.spec());
+        Remedy restore = HistoryLedger.restoreAfterLoss(cluster);
         return cluster.can(Capability.REPLACE_DATA) ? missing.then(restore) : restore;
     }
 

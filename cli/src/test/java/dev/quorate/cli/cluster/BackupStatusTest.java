@@ -228,7 +228,8 @@ class BackupStatusTest {
                             0,
                             Optional.empty(),
                             false,
-                            "file:///store");
+                            "file:///store",
+                            Optional.empty());
             ArchiverHeartbeat.write(
                     cluster.state(), archiver(Optional.empty(), Optional.of(stoppedAt)), "", now);
 
@@ -286,7 +287,8 @@ class BackupStatusTest {
                             0,
                             Optional.empty(),
                             false,
-                            "file:///store");
+                            "file:///store",
+                            Optional.empty());
 
             var recovery =
                     new BackupStatus(

@@ -34,11 +34,11 @@ public final class ModelNode {
     public boolean runsScript;
     public Runnable onInspection = () -> {};
     public boolean kubeletRestarts = true;
+    List<String> flags;
 
     private final World world;
     private final Machine machine;
     private final Installation installation;
-    private final List<String> flags;
     private final Optional<ModelPod> pod;
     private MemberFailure lastExit = MemberFailure.NONE;
     private final Set<Long> startedIds = new HashSet<>();

@@ -2,6 +2,7 @@ package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.etcd.Etcd.ChangeOutcome;
 import dev.quorate.manager.etcd.Etcd.MembershipChange;
+import dev.quorate.manager.simulation.Entry.Change;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -15,6 +16,8 @@ import java.util.stream.IntStream;
 /// The installer and the administrator of an adopted cluster. Node N is host `hN`, and its member
 /// is `etcdN`. In a StatefulSet, both the pod and its member are `etcd-N`.
 public final class ModelOwner {
+    public static final String DEFAULT_TOKEN = "etcd-cluster";
+
     private static final Duration SUPERVISION_INTERVAL = Duration.ofMillis(500);
 
     /// etcd accepts a new member once the others have been connected for five seconds.
@@ -75,6 +78,33 @@ public final class ModelOwner {
             }
         }
         settle();
+    }
+
+    /// Deletes all data, and starts an empty cluster on the same addresses.
+    ///
+    /// @param token determines the cluster's ID; the first cluster has [#DEFAULT_TOKEN]
+    public void reinstall(String token) {
+        for (int node = 1; node <= members; node++) {
+            node(node).stop();
+        }
+        for (int node = 1; node <= members; node++) {
+            node(node).machine().wipe(false);
+            var flags = new ArrayList<>(flags(node));
+            flags.add("--initial-cluster-token=" + token);
+            node(node).flags = flags;
+        }
+        for (int node = 1; node <= members; node++) {
+            node(node).start();
+        }
+        settle();
+    }
+
+    /// Models `etcdutl snapshot restore` on all nodes. No client may write meanwhile.
+    public void restore(String token, Keyspace keys) {
+        reinstall(token);
+        if (!world.raft().propose(leadingMember(), new Change.Restored(keys))) {
+            throw new IllegalStateException("the restored cluster has no quorum");
+        }
     }
 
     private void settle() {

@@ -85,7 +85,11 @@ final class ChainWarnings {
         Range newest = catalog.window().newest().getFirst();
         Optional<Backup> base =
                 catalog.chain(newest.lineage(), newest.last()).map(RestoreChain::base);
-        if (base.isPresent() && base.get().lostHistory()) {
+        if (catalog.window().undecided()) {
+            warnings.add(
+                    "This is the last point before the cluster was restored or re-created outside"
+                            + " Quorate. The later backups are of the data that has replaced it.");
+        } else if (base.isPresent() && base.get().lostHistory()) {
             warnings.add(
                     "This is the last point before the cluster lost its data. --latest skips the"
                             + " later backups, which are of the data that has replaced it.");

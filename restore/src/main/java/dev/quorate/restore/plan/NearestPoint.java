@@ -1,6 +1,7 @@
 package dev.quorate.restore.plan;
 
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.RecoveryWindow.Range;
 
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -10,6 +11,10 @@ import java.util.Optional;
 ///
 /// @param at the time when the revision was archived, if known
 public record NearestPoint(LineageId lineage, long revision, Optional<Instant> at) {
+    static NearestPoint endOf(Range range) {
+        return new NearestPoint(range.lineage(), range.last(), Optional.of(range.until()));
+    }
+
     /// Formats the point as a command-line option.
     ///
     /// @param several whether another lineage may have the same revision number

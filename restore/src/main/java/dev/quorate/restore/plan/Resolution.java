@@ -6,6 +6,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
+import dev.quorate.backup.log.RecoveryWindow.Range;
 
 import java.util.ArrayList;
 import java.util.Optional;
@@ -71,6 +72,9 @@ public sealed interface Resolution {
         }
 
         private Remedy remedy() {
+            if (code == ErrorCode.HISTORY_REPLACED) {
+                return choices();
+            }
             var several = catalog.lineages().size() > 1;
             var nearest = new ArrayList<String>();
             before.ifPresent(point -> nearest.add(point.asOption(several)));
@@ -99,6 +103,24 @@ public sealed interface Resolution {
                                     "restore the nearest available point with "
                                             + String.join(" or ", nearest));
             return code == ErrorCode.ARCHIVE_MISMATCH ? remedy.then(ALLOW_MISMATCH) : remedy;
+        }
+
+        /// Returns a command for each history, and the one that ends the refusal without a restore.
+        private Remedy choices() {
+            Remedy choices = choice(catalog.newestRange().orElseThrow(), "for the earlier data");
+            for (Range later : catalog.undecided()) {
+                choices = choices.or(choice(later, "for the data that has replaced it"));
+            }
+            return choices.or(
+                    Subcommand.BACKUP_ACCEPT_LOSS
+                            .on(catalog.backups().cluster())
+                            .comment("on the manager, to make the present data the latest"));
+        }
+
+        private static Remedy choice(Range range, String description) {
+            return Remedy.repeat()
+                    .with("--to-revision", range.lineage() + "@" + range.last())
+                    .comment("%s, until %s".formatted(description, Text.time(range.until())));
         }
     }
 

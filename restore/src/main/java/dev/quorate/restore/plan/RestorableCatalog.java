@@ -196,7 +196,16 @@ public record RestorableCatalog(
 
     /// Returns the range that ends at the latest point that needs no suspect backup.
     Optional<Range> newestRange() {
-        return selectableWindow().latest();
+        return window().latest();
+    }
+
+    /// Returns the last range of each lineage that has replaced [#newestRange], possibly on
+    /// purpose, most recent first; see [Catalog#undecided].
+    List<Range> undecided() {
+        List<LineageId> undecided = trusted.map(backups::undecided).orElse(List.of());
+        return window().newest().stream()
+                .filter(range -> undecided.contains(range.lineage()))
+                .toList();
     }
 
     /// Returns the chain to the latest restorable point, if any.

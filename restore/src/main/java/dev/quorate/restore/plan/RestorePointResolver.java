@@ -123,6 +123,16 @@ public record RestorePointResolver(
     /// as the latest.
     private Resolution latest(RestoreTarget target) throws IOException {
         var newest = catalog.newestRange().orElseThrow();
+        if (catalog.window().undecided()) {
+            return new Unreachable(
+                    Failure.REFUSED,
+                    ErrorCode.HISTORY_REPLACED,
+                    "cannot tell which point is the latest: the cluster was restored or re-created outside Quorate, and its later backups do not continue revision %d"
+                            .formatted(newest.last()),
+                    catalog,
+                    Optional.of(NearestPoint.endOf(newest)),
+                    catalog.undecided().stream().findFirst().map(NearestPoint::endOf));
+        }
         long archived = catalog.log().lastRevision(newest.lineage());
         if (archived > newest.last()
                 && mismatchAt(Wanted.of(newest.lineage(), archived)).isPresent()) {
@@ -147,9 +157,7 @@ public record RestorePointResolver(
                                                 "objects were deleted, the store was rolled back,"
                                                         + " or a snapshot is still in progress")),
                 catalog,
-                Optional.of(
-                        new NearestPoint(
-                                newest.lineage(), newest.last(), Optional.of(newest.until()))),
+                Optional.of(NearestPoint.endOf(newest)),
                 Optional.empty());
     }
 
@@ -361,10 +369,7 @@ public record RestorePointResolver(
                 nearest(
                         ranges,
                         range -> range.first() > revision ? -range.first() : Long.MIN_VALUE);
-        var nearestBefore =
-                before.map(range ->
-                        new NearestPoint(
-                                range.lineage(), range.last(), Optional.of(range.until())));
+        var nearestBefore = before.map(NearestPoint::endOf);
         var nearestAfter =
                 after.map(range ->
                         new NearestPoint(range.lineage(), range.first(), Optional.empty()));

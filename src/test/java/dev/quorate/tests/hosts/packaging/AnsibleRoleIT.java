@@ -106,7 +106,7 @@ class AnsibleRoleIT {
         assertThat(play(changed, "").expect(2).out())
                 .contains("This etcd does not have the data in the backups", "changed=0 ");
 
-        etcd.hosts().host(1).succeed(QUORATE + "backup accept-loss -c prod --yes");
+        etcd.hosts().host(1).succeed(QUORATE + "backup accept-loss -c prod --confirm prod");
         play(changed, "").expect(0);
         etcd.hosts().host(1).succeed("systemctl is-active quorate");
     }

@@ -206,7 +206,7 @@ public final class AdoptedEtcd {
                 () -> status().err(),
                 text -> text.contains("backup accept-loss"));
         assertThat(conditions()).contains("HistoryLost");
-        quorate.succeed("backup", "accept-loss", "-c", "prod", "--yes");
+        quorate.succeed("backup", "accept-loss", "-c", "prod", "--confirm", "prod");
     }
 
     Map<String, String> live() throws IOException, InterruptedException {

@@ -5,9 +5,11 @@ import static dev.quorate.tests.local.adoption.AdoptedEtcd.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.spec.local.TestPorts;
+import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Directories;
 import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.ExternalEtcd.Transport;
+import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
 
 import org.junit.jupiter.api.Test;
@@ -15,6 +17,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
@@ -201,8 +205,11 @@ class OwnerChangesIT {
 
             await(
                     "a third lineage",
-                    () -> prod.status("-o", "wide").words(),
-                    text -> text.contains("its ID changed"));
+                    () -> prod.status().words(),
+                    text -> text.contains("--latest refuses"));
+            quorate.run("restore", "plan", "-c", "prod", "--latest")
+                    .expectRefusal(6, "--to-revision " + first + "@" + last);
+            prod.acceptLostHistory();
             prod.assertArchivesWrites();
             assertThat(prod.lineage()).doesNotStartWith(first.substring(0, 16));
             quorate.succeed("backup", "verify", "-c", "prod", "--all");
@@ -249,6 +256,7 @@ class OwnerChangesIT {
             etcd.etcdctl("compact", Long.toString(prod.put("key", "second history")));
             assertThat(quorate.run("backup", "now", "-c", "prod").err()).contains(NEW_LINEAGE);
             assertThat(prod.lineage()).isNotEqualTo(first);
+            prod.acceptLostHistory();
 
             etcd.etcdctl("compact", Long.toString(prod.put("key", "overwritten")));
             assertThat(quorate.succeed("backup", "now", "-c", "prod").err())
@@ -259,9 +267,42 @@ class OwnerChangesIT {
                     .contains("lost its data", "is unverified");
             quorate.run("backup", "now", "-c", "prod").expect(3);
             prod.status().expect(4);
-            quorate.succeed("backup", "accept-loss", "-c", "prod", "--yes");
+            prod.acceptLostHistory();
             prod.status().expect(0);
         }
+    }
+
+    /// As on a control plane, whose API server compacts every five minutes.
+    @Test
+    void newManagerNoticesAFreshInstallationThatHasOvertakenAndCompacted(@TempDir Path elsewhere)
+            throws Exception {
+        try (var etcd = etcd(1, Transport.PLAIN)) {
+            String kit = "--recovery-kit=" + directory.resolve("prod.kit");
+            install(etcd, "first", 3);
+            var prod = new AdoptedEtcd(quorate, etcd, directory, kit);
+            var data = prod.live();
+            etcd.recreate();
+            install(etcd, "second", 8);
+            var adopt = new ArrayList<>(List.of("cluster", "adopt", "prod", kit, "--confirm=prod"));
+            adopt.addAll(etcd.adoptFlags());
+
+            CommandRun adopted =
+                    new InProcessCli(elsewhere.resolve("state")).run(adopt.toArray(String[]::new));
+
+            assertThat(adopted.expect(3).out()).contains("does not have the data in the backups");
+            assertThat(prod.restored("--latest", kit)).isEqualTo(data);
+        }
+    }
+
+    /// Writes keys that stay, renews another one, and compacts.
+    private static void install(ExternalEtcd etcd, String uid, int renewals) throws Exception {
+        etcd.etcdctl("put", "/ranges", "the same in every installation");
+        etcd.etcdctl("put", "/namespaces/default", uid);
+        etcd.etcdctl("put", "/namespaces/system", uid);
+        for (int i = 0; i < renewals; i++) {
+            etcd.etcdctl("put", "/leader", uid + i);
+        }
+        etcd.etcdctl("compact", "--physical", Integer.toString(4 + renewals));
     }
 
     @Test
@@ -373,7 +414,9 @@ class OwnerChangesIT {
             quorate.run("backup", "now", "-c", "prod").expect(3);
             assertThat(prod.status().expect(4).err())
                     .contains("quorate backup accept-loss -c prod");
-            quorate.succeed("backup", "accept-loss", "-c", "prod", "--yes");
+            quorate.run("backup", "accept-loss", "-c", "prod", "--yes")
+                    .expectRefusal(7, "--confirm prod");
+            prod.acceptLostHistory();
             prod.status().expect(0);
         }
     }

@@ -207,7 +207,7 @@ class SecondAdoptionIT {
             assertThat(spec(quorate.stateRoot())).isEqualTo(before);
 
             run(adopt + " --confirm prod").expect(3);
-            run("backup accept-loss -c prod --yes").expect(0);
+            run("backup accept-loss -c prod --confirm prod").expect(0);
 
             other.etcdctl("put", "only", "in the archive");
             AdoptedEtcd.await(

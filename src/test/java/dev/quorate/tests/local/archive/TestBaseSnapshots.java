@@ -46,7 +46,13 @@ record TestBaseSnapshots(ArchiverContext context, HistoryLedger own) implements 
                         context.key(),
                         new ChainKeys(new StoredClusterState(context.root()), context.recipients()),
                         new EvidenceCollector.Situation(
-                                lineage, lineages, false, false, true, false, findings));
+                                lineage,
+                                lineages,
+                                false,
+                                OptionalLong.empty(),
+                                true,
+                                false,
+                                findings));
         var file = Files.createTempFile(context.root(), "base", ".db");
         try {
             for (var endpoint : context.sources().inOrder()) {

@@ -19,7 +19,6 @@ import dev.quorate.app.takeover.ManagerTakeover;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.history.HistoryLedger;
-import dev.quorate.backup.history.LostHistory;
 import dev.quorate.backup.repository.EndorsementScan;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.io.DurableFiles;
@@ -377,17 +376,9 @@ public final class AdoptionPlanner {
                 .map(last -> last.lineage().clusterId());
     }
 
-    /// Says what [LostHistory] will decide, as far as the revision shows it.
     private static String describeReplacement(ClusterId backedUp, ConnectionCheck.Result etcd) {
-        String effect =
-                LostHistory.showsRestore(etcd.revision())
-                        ? "this one was restored, so its backups become the latest, and retention"
-                                + " deletes the existing ones in time"
-                        : "unless this one continues their data, the existing backups stay the"
-                                + " latest and are retained until you restore them or accept the"
-                                + " loss";
-        return "the backups are of another etcd cluster (ID %s, not %016x), which gets no more backups; %s"
-                .formatted(backedUp, etcd.clusterId(), effect);
+        return "the backups are of another etcd cluster (ID %s, not %016x), which gets no more backups; unless this one was restored with a revision bump, they are retained until you restore them or accept the loss"
+                .formatted(backedUp, etcd.clusterId());
     }
 
     private List<String> warnings(AdoptedSpec spec, ConnectionCheck.Result etcd, Baseline baseline)

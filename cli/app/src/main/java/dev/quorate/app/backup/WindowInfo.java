@@ -26,7 +26,7 @@ import java.util.Optional;
 /// Shows the [RecoveryWindow] of each branch in a store.
 ///
 /// @param items the ranges of all branches
-/// @param latest the lineage that `--latest` restores; empty while a fork is undecided
+/// @param latest the lineage that `--latest` restores; empty while an operator has yet to choose
 /// @param branches empty unless the store has several histories
 /// @param healthy false if there is an undecided fork or a suspicious object in the archive
 public record WindowInfo(
@@ -116,7 +116,9 @@ public record WindowInfo(
         var latest = Optional.<LineageId>empty();
         if (decided) {
             ranges(main).forEach(items::addLast);
-            latest = main.latest().map(RecoveryWindow.Range::lineage);
+            if (!window.undecided()) {
+                latest = window.latest().map(RecoveryWindow.Range::lineage);
+            }
         } else {
             var listed = items.stream().map(item -> item.revisions().lineage()).toList();
             ranges(main).stream()

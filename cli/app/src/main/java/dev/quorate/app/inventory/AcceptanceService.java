@@ -55,7 +55,8 @@ public final class AcceptanceService {
         Optional<Backup> newest =
                 history.backups().awaitingAcceptance(trusted()).filter(Backup::lostHistory);
         String end =
-                history.latest()
+                history.window()
+                        .latest()
                         .map(range -> range.lineage() + "@" + range.last())
                         .orElse("its last backup, which is not in this store");
         return newest.map(backup -> new Lost(end, backup));

@@ -7,7 +7,6 @@ import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.RetentionHold;
-import dev.quorate.backup.history.Branches;
 import dev.quorate.backup.history.CurrentLineage;
 import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.history.StoredHistory;
@@ -67,8 +66,7 @@ public final class InventoryService {
             own.updateFindings(all, listedAt, cluster.clock());
             recordSplitBrains(opened.repository(), all.backups(), key);
             LatestBackup.update(cluster.state(), all.backups());
-            var branches = Branches.of(all);
-            var history = own.lastLineage().map(branches::seenFrom).orElseGet(branches::main);
+            StoredHistory history = own.ownHistory(all);
             var catalog = history.backups();
             var log = history.log();
             var chain = new RestorableCatalog(catalog, log, Optional.of(key)).newest();
@@ -85,7 +83,8 @@ public final class InventoryService {
                             key,
                             restore,
                             listedAt,
-                            opened.address().id())
+                            opened.address().id(),
+                            all.lineages())
                     .write(cluster.state());
 
             return baseline.compare(opened.store(), all.backups(), all.log(), key, listedAt);

@@ -177,7 +177,18 @@ public final class ReadinessService {
     private RestorePlan latest(Cluster cluster) throws IOException, InterruptedException {
         try (BackupScope scope =
                 repositories.openForReading(cluster.name(), StoreChoice.CONFIGURED)) {
-            return switch (restores.apply(scope).outline(new RestoreTarget.Latest())) {
+            RestoreService service = restores.apply(scope);
+            RestorePreview preview = service.outline(new RestoreTarget.Latest());
+            // The prerequisites do not depend on which history the operator chooses.
+            if (preview instanceof RestorePreview.Unreachable refused
+                    && refused.reason() == ErrorCode.HISTORY_REPLACED) {
+                RestorePreview.Point earlier = refused.nearest().before().orElseThrow();
+                preview =
+                        service.outline(
+                                new RestoreTarget.Revision(
+                                        earlier.revision(), Optional.of(earlier.lineage())));
+            }
+            return switch (preview) {
                 case RestorePreview.Reachable found -> found.inputs().plan();
                 case RestorePreview.Unreachable none -> throw none.error();
             };

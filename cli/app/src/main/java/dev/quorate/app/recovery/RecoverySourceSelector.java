@@ -380,7 +380,7 @@ record RecoverySourceSelector(
             Optional<Long> lostHistory =
                     source.point()
                             .filter(point -> all.backups().isLost(point.lineage(), all.trusted()))
-                            .flatMap(_ -> all.latest())
+                            .flatMap(_ -> all.window().latest())
                             .map(RecoveryWindow.Range::last);
             Optional<Replacement> replaced = scope.replacedKey();
             if (replaced.isPresent() && source.problem().isEmpty()) {
@@ -419,11 +419,17 @@ record RecoverySourceSelector(
                         .map(history::lastDescendant);
         boolean unknown =
                 survivors.lineage(state.incarnation()).isEmpty() && state.backup().isEmpty();
+        if (unknown && history.window().undecided()) {
+            return RecoverySource.unusable(
+                    RecoverySource.BACKUP,
+                    location,
+                    "they have two histories; choose one with restore run --latest --in-place");
+        }
         // Nothing is left of an empty cluster that has replaced the real one, so nothing speaks for
         // it.
         Optional<LineageId> own =
                 unknown && catalog.afterLostHistory(all.trusted()).isPresent()
-                        ? history.latest().map(RecoveryWindow.Range::lineage)
+                        ? history.window().latest().map(RecoveryWindow.Range::lineage)
                         : written;
         // A daemon may have taken a restored StatefulSet for a successor of the old data.
         long restoredFrom =

@@ -105,6 +105,7 @@ public record NodePreparation(BackupScope scope, Path sshRoot, InstantSource clo
     private Instant latestPoint() throws IOException {
         return Branches.of(scope.allBranches())
                 .main()
+                .window()
                 .latest()
                 .map(RecoveryWindow.Range::end)
                 .orElse(Instant.EPOCH);

@@ -143,7 +143,7 @@ public final class RunbookService {
                                     RepositorySummary.newestAt(
                                             clock.instant(),
                                             backup -> backup.manifest().takenAt())),
-                    history.latest(),
+                    history.window().latest(),
                     catalog.drills().stream().findFirst(),
                     Optional.empty());
         } catch (OperatorException failed) {

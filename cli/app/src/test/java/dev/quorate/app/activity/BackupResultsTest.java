@@ -7,6 +7,7 @@ import dev.quorate.Remedy;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.format.LineageId;
@@ -104,7 +105,8 @@ class BackupResultsTest {
                 OURS.verifyingKey(),
                 Optional.empty(),
                 day(9),
-                "file:///store");
+                "file:///store",
+                Lineages.NONE);
     }
 
     @Test

@@ -78,7 +78,7 @@ record BackupMetrics(ClusterSample sample, Series series) {
                 "Estimated time to restore the latest revision, based on earlier restores and"
                         + " drills; absent before the first one",
                 summary.restoreMillis().map(Duration::ofMillis));
-        if (summary.window().latest().isPresent()) {
+        if (!summary.window().ranges().isEmpty()) {
             window(summary.window());
         }
         for (var level : summary.levels()) {

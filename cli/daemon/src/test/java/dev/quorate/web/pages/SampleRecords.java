@@ -92,7 +92,8 @@ final class SampleRecords {
                         0,
                         Optional.empty(),
                         false,
-                        "");
+                        "",
+                        Optional.empty());
         var drill =
                 new LatestDrill(
                         1,

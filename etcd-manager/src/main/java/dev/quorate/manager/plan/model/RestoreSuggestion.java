@@ -8,6 +8,8 @@ import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.DnsLabel;
 
+import java.util.List;
+
 /// Builds the restore commands that errors and diagnoses suggest.
 public final class RestoreSuggestion {
     private RestoreSuggestion() {}
@@ -19,8 +21,10 @@ public final class RestoreSuggestion {
     }
 
     /// Returns the commands that restore the backups into a running cluster that has lost its data.
-    public static Remedy afterLoss(ClusterSpec spec) {
-        Remedy restore = Subcommand.RESTORE_RUN.on(spec.name()).with("--latest");
+    ///
+    /// @param target the option that selects the point, and its value
+    public static Remedy afterLoss(ClusterSpec spec, String... target) {
+        Remedy restore = Subcommand.RESTORE_RUN.on(spec.name()).withAll(List.of(target));
         if (spec.can(Capability.REPLACE_DATA)) {
             restore = restore.with("--in-place").comment("restores the data from before the loss");
         } else {

@@ -3,6 +3,7 @@ package dev.quorate.restore.simulation.history;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.StoredHistory;
@@ -113,6 +114,31 @@ class EmptyClusterScenariosTest {
                 assertThat(latest.revision()).isEqualTo(revision);
                 assertThat(latest.equalsStateOf(real)).isTrue();
             }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+    void compactionHidesNoFreshInstallationWithTheOldId(boolean encrypted, boolean keepsState)
+            throws Exception {
+        try (var world = new HistoryWorld(directory, 1, encrypted, store -> store)) {
+            Node node = world.addProduction();
+            node.write(8);
+            Manifest last = node.backUp();
+            SmallEtcd real = node.etcd.data;
+
+            node.etcd.data = world.emptyHistory();
+            node.write(40);
+            node.compact();
+            if (!keepsState) {
+                node.loseState();
+            }
+
+            assertThat(node.backUp().lostHistory()).isTrue();
+            assertThat(Restores.on(node, world.primary).latest().equalsStateOf(real)).isTrue();
+            assertThat(last.keyspace().samples().orElseThrow())
+                    .as("only an unencrypted backup has plain digests")
+                    .allMatch(sample -> sample.digest().plainValue().isPresent() != encrypted);
         }
     }
 }

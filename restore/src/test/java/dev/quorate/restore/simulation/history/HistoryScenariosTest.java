@@ -425,7 +425,8 @@ class HistoryScenariosTest {
         assertThat(world.prune(production, world.secondary).backups()).hasSize(3);
     }
 
-    /// Gives a node a new cluster ID, as a restore does.
+    /// Gives a node a new cluster ID, as a restore does. The model has no revision bump, so the
+    /// operator accepts the new data instead.
     private void restoreInPlace(Node node) throws Exception {
         node.stopDaemon();
         world.pass(Duration.ofMinutes(1));
@@ -509,7 +510,9 @@ class HistoryScenariosTest {
 
         assertThat(restores().history().backups().backups())
                 .extracting(Backup::manifest)
-                .containsExactly(first, second);
+                .hasSize(3)
+                .endsWith(first, second)
+                .doesNotContain(foreign);
         assertThat(first.lineage()).isNotEqualTo(foreign.lineage());
         assertRefused(
                 ErrorCode.HISTORY_FORKED,

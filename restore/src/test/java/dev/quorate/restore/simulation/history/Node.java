@@ -42,6 +42,7 @@ final class Node {
     private boolean rolledBack;
     private Path stateDirectory;
     private boolean everRolledBack;
+    private boolean watchHasLied;
     private Cluster cluster;
     private Optional<ModelDaemon> daemon = Optional.empty();
 
@@ -103,6 +104,7 @@ final class Node {
             etcd.serving().write(world.instant(), value);
             if (countKeysWith(value) == 1) {
                 etcd.lies.add(value);
+                watchHasLied = true;
                 past.add(etcd.serving());
                 return value;
             }
@@ -217,9 +219,15 @@ final class Node {
                                     manifest.lineage(),
                                     reason,
                                     manifest.suspicions()));
-            if (manifest.lostHistory() && (everRolledBack || etcd.alone.isPresent())) {
-                // The histories are so short that a rollback often passes the first backup.
+            // A node without a state takes another writer's snapshots for its own cluster's.
+            boolean explained =
+                    everRolledBack || etcd.alone.isPresent() || world.hasSeveralWriters();
+            if (manifest.lostHistory() && explained) {
                 world.log("  the operator accepts the loss");
+                if (watchHasLied) {
+                    // Together with a clone's later snapshot, a wrong change looks like a rollback.
+                    world.writers.forEach(other -> past.add(other.past));
+                }
                 world.repository()
                         .record(
                                 Suspicion.Acceptance.of(manifest, "test", world.instant()),

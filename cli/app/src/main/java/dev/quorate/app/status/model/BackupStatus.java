@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonValue;
 
 import dev.quorate.Problem;
 import dev.quorate.Text;
+import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.LatestDrill;
 import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.log.RecoveryWindow.MissingRange;
@@ -175,6 +176,10 @@ public record BackupStatus(
         if (lacksBaseSnapshot() || (newest.isEmpty() && summary.isPresent())) {
             return Optional.empty();
         }
+        Optional<LineageId> archived = archiver.flatMap(ArchiverHeartbeat::lineageId);
+        if (summary.isPresent() && archived.filter(summary.get()::ignores).isPresent()) {
+            return Optional.empty();
+        }
         return archiver;
     }
 
@@ -187,8 +192,13 @@ public record BackupStatus(
                 .orElse(false);
     }
 
-    /// Describes the newest point that can be restored.
+    /// Describes the point that `--latest` restores.
     public String restorable() {
+        if (window().undecided()) {
+            Range earlier = window().latest().orElseThrow();
+            return "--latest refuses until you choose between revision %d (%s) and the data that has replaced it"
+                    .formatted(earlier.last(), Text.time(earlier.end()));
+        }
         return Stream.of(
                         newest.map(Newest::revision),
                         window().latest().map(Range::last),

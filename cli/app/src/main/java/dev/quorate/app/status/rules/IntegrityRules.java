@@ -181,7 +181,7 @@ final class IntegrityRules {
                         + others;
         Remedy restore =
                 Remedy.check("if the other members are gone for good, restore the backups:")
-                        .then(RestoreSuggestion.afterLoss(facts.spec()));
+                        .then(RestoreSuggestion.afterLoss(facts.spec(), "--latest"));
         return Condition.of(Reason.MINORITY_SERVING, message)
                 .withRemedy(
                         Remedy.check(
@@ -236,8 +236,7 @@ final class IntegrityRules {
                 return Optional.empty();
             }
             return Optional.of(
-                    lost(facts, loss.revision(), Subcommand.BACKUP_ACCEPT_LOSS)
-                            .withSince(loss.since()));
+                    lost(facts, loss, Subcommand.BACKUP_ACCEPT_LOSS).withSince(loss.since()));
         }
         return facts.history()
                 .lineage()
@@ -255,12 +254,13 @@ final class IntegrityRules {
         if (minority && othersSilent) {
             return minorityServing(facts, "the backups reach revision " + backedUp, Remedy.NONE);
         }
-        return lost(facts, backedUp, Subcommand.BACKUP_NOW);
+        var loss = new HistoryFindings.Loss(backedUp, facts.now(), Optional.empty());
+        return lost(facts, loss, Subcommand.BACKUP_NOW);
     }
 
     /// @param keep the first step toward keeping the present data
-    private static Condition lost(ClusterFacts facts, long backedUp, Subcommand keep) {
-        Remedy remedy = RestoreSuggestion.afterLoss(facts.spec());
+    private static Condition lost(ClusterFacts facts, HistoryFindings.Loss loss, Subcommand keep) {
+        Remedy remedy = loss.restore(facts.spec());
         // The others may have started empty without it, and it may have writes that no backup has.
         Optional<String> down =
                 facts.view().voters().stream()
@@ -277,7 +277,7 @@ final class IntegrityRules {
                                             "loses less if %s still has the earlier data"
                                                     .formatted(down.get())));
         }
-        return Condition.of(Reason.HISTORY_LOST, LostHistory.describe(backedUp))
+        return Condition.of(Reason.HISTORY_LOST, loss.describe())
                 .withRemedy(
                         remedy.or(
                                 keep.on(facts.name())

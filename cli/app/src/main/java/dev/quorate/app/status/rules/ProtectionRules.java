@@ -8,6 +8,7 @@ import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.backup.history.CurrentLineage;
+import dev.quorate.backup.history.LostHistory;
 import dev.quorate.backup.log.LatestDrill;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.status.ArchiverHeartbeat;
@@ -21,7 +22,6 @@ import dev.quorate.manager.spec.cron.CronSchedule;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.restore.rebuild.RevisionBump;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -84,7 +84,7 @@ final class ProtectionRules {
         boolean behind =
                 facts.backups()
                         .newest()
-                        .filter(last -> revision - last.revision() >= RevisionBump.REVISIONS / 2)
+                        .filter(last -> LostHistory.showsRestore(revision, last.revision()))
                         .isPresent();
         if (!behind
                 || IntegrityRules.historyLost(facts).isPresent()
