@@ -64,9 +64,9 @@ final class HistoryDay {
     private boolean replaced;
 
     /// Creates the kit, and takes the first backup.
-    HistoryDay(AdoptedStory story) throws Exception {
+    HistoryDay(AdoptedStory story, long seed) throws Exception {
         this.story = story;
-        random = story.deployment.random;
+        random = new SplittableRandom(seed);
         story.stopWriting();
         Path kit = story.deployment.root.resolve("prod.kit");
         story.run("cluster apply --yes --recovery-kit " + kit).expect(0);
@@ -122,8 +122,13 @@ final class HistoryDay {
                     case 1 -> archived.writes().headMap(snapshotRevision, true).size();
                     default -> random.nextInt(writes + 1);
                 };
-        int further = random.nextBoolean() ? random.nextInt(3) : writes + random.nextInt(writes);
-        return new Installation(random.nextBoolean(), replayed, further, random.nextBoolean());
+        // Prefer what is hard to notice: the old ID, a higher revision and a compaction.
+        int further = usually() ? writes + random.nextInt(writes + 1) : random.nextInt(3);
+        return new Installation(usually(), replayed, further, usually());
+    }
+
+    private boolean usually() {
+        return random.nextInt(3) > 0;
     }
 
     void write(int writes) throws IOException {

@@ -18,6 +18,7 @@ import java.io.IOException;
 @Tag("sampled")
 class HistoryDaySimulationTest {
     private static final int DISASTERS = 3;
+    private static final int SEEDS_FOR_PLANTED_BUG = 40;
 
     private interface Script {
         void play(HistoryDay day, AdoptedStory story) throws Exception;
@@ -28,7 +29,7 @@ class HistoryDaySimulationTest {
                 seed,
                 ExternalSpec.Installation.SYSTEMD,
                 0,
-                story -> script.play(new HistoryDay(story), story));
+                story -> script.play(new HistoryDay(story, seed), story));
     }
 
     @Test
@@ -36,6 +37,13 @@ class HistoryDaySimulationTest {
     void latestIsTheRealDataOrRefuses() throws IOException {
         for (long seed : TestTier.seeds("simulation.historydays", 1, 1, 4, 100)) {
             play(seed, (day, _) -> day.takeRandomSteps(DISASTERS));
+        }
+    }
+
+    /// Plays the first disaster of each seed, for [PlantedServiceBugsTest].
+    void searchUntilAViolation() throws IOException {
+        for (long seed = 1; seed <= SEEDS_FOR_PLANTED_BUG; seed++) {
+            play(seed, (day, _) -> day.takeRandomSteps(1));
         }
     }
 

@@ -2,7 +2,9 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.backup.history.LostHistory;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.simulation.Keyspace;
 import dev.quorate.manager.simulation.ModelOwner;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.tests.support.CommandRun;
@@ -210,6 +212,28 @@ class LostHistoryScenariosTest {
                     assertThat(base(story, "--latest")).isEqualTo(present);
                     assertThat(status(story)).doesNotContain("re-created");
                     story.run("backup prune --yes").expect(0);
+                });
+    }
+
+    @Test
+    void restoreWithABumpEndsTheLossWithoutADoubtAboutTheEmptyCluster() throws IOException {
+        AdoptedStory.play(
+                Installation.SYSTEMD,
+                story -> {
+                    backUp(story, 0);
+                    story.stopWriting();
+                    Keyspace real = story.site.served(1).keys();
+                    reinstall(story);
+                    backUp(story, 3);
+                    long bumped = real.revision() + LostHistory.REVISION_BUMP;
+
+                    story.owner.restore(
+                            ModelOwner.DEFAULT_TOKEN,
+                            new Keyspace(real.writes(), bumped, bumped, bumped));
+
+                    assertThat(text(story.run("backup now")))
+                            .doesNotContain("suspect", "revision 0");
+                    assertThat(story.run("backup status").out()).containsOnlyOnce("(latest)");
                 });
     }
 

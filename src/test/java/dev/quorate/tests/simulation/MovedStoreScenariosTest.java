@@ -136,6 +136,13 @@ class MovedStoreScenariosTest {
 
                     story.run(adopt).expectRefusal(6, MOVED, adopt + " -c prod" + newStore);
 
+                    assertThat(
+                                    story.run(
+                                                    adopt
+                                                            + " --dry-run --store file://"
+                                                            + story.deployment.store())
+                                            .err())
+                            .containsIgnoringWhitespaces("have moved");
                     story.run(adopt + newStore).expect(0);
                     assertThat(RecoveryKit.read(kit).store().directory()).contains(next);
                 });
@@ -197,7 +204,11 @@ class MovedStoreScenariosTest {
             story.run("cluster apply -f " + swapped).expect(0);
             String newest = backUp(story);
             story.run("backup copy").expect(0);
-            assertThat(withoutState(story, LATEST, kit).expect(0).out()).contains(newest);
+            CommandRun restored = withoutState(story, LATEST, kit).expect(0);
+            assertThat(restored.out()).contains(newest);
+            assertThat(restored.err())
+                    .containsIgnoringWhitespaces(
+                            "names the secondary store", "add --store " + next.get());
 
             story.run(
                             "cluster apply -f "

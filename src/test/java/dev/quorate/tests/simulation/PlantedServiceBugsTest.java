@@ -256,8 +256,8 @@ class PlantedServiceBugsTest {
                                         "signed.or(() -> stored.filter(_ -> active)).orElseGet("),
                                 new Edit(
                                         "adoption/AdoptionPlanner",
-                                        "weakenings(RepairOptIn.before(registry, spec), baseline),",
-                                        "List.of(),"),
+                                        "weakenings(RepairOptIn.before(registry, spec), baseline)",
+                                        "List.<SpecDiff.Change>of()"),
                                 new Edit(
                                         "adoption/AdoptionService",
                                         "Trust trust = plan.baseline().trust();",
@@ -312,7 +312,7 @@ class PlantedServiceBugsTest {
                         right,
                         wrong,
                         HistoryDaySimulationTest.class,
-                        "latestIsTheRealDataOrRefuses");
+                        "searchUntilAViolation");
 
         assertThatThrownBy(() -> play(bug, directory))
                 .rootCause()

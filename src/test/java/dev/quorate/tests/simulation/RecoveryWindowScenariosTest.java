@@ -54,6 +54,7 @@ class RecoveryWindowScenariosTest {
             rollBack.run();
             story.deployment.pass(60);
             story.run("backup now --wait");
+            story.run("backup accept-loss").expect(0);
             scan(story);
 
             assertThat(story.run("backup status -o json").json().path("items")).hasSize(2);

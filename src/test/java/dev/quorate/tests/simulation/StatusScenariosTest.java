@@ -122,7 +122,8 @@ class StatusScenariosTest {
             rollBack.run();
             story.deployment.pass(40);
             story.run("backup now");
-            String lineage = story.expect("degraded", "NewLineage").path("lineage").asString();
+            String lineage = story.expect("critical", "HistoryLost").path("lineage").asString();
+            story.run("backup accept-loss").expect(0);
             Path folder = story.deployment.store().resolve("prod");
             Directories.delete(folder);
             Files.createDirectory(folder);
@@ -254,7 +255,7 @@ class StatusScenariosTest {
             assertThat(story.expect("degraded", "DaemonStopped").path("revision").asLong())
                     .isGreaterThan(before);
             story.deployment.manager.startDaemon();
-            story.expect("degraded", "NewLineage");
+            story.expect("critical", "HistoryLost");
             story.run("backup accept-loss").expect(0);
             story.expect("healthy");
         });

@@ -515,7 +515,6 @@ public final class SnapshotBackup {
                 .map(Warning::text)
                 .ifPresent(attempt.warnings()::add);
         if (ownerMayRestore()
-                && !manifest.lostHistory()
                 && continuity instanceof Continuity.Unconfirmed
                 && !continuity.opensLineage()) {
             attempt.ledger().recordUnconfirmed(manifest, stored.check().evidence());

@@ -48,7 +48,7 @@ public record CurrentLineage(
     /// Describes why this lineage replaced the previous one, if it did.
     public Optional<Warning> change() {
         return previous.map(old ->
-                        "the cluster was restored or re-created outside Quorate (%s); backups continue in lineage %s, and earlier data is in lineage %s"
+                        "the cluster was restored or re-created outside Quorate (%s); backups continue in lineage %s, and the replaced data is in lineage %s"
                                 .formatted(
                                         old.clusterId().equals(lineage.clusterId())
                                                 ? "its history no longer matches the backups"

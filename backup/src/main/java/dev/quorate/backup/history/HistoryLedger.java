@@ -436,6 +436,10 @@ public record HistoryLedger(StoredClusterState state, String store) {
                         .map(ArchiveWatermark::revision)
                         .filter(archived -> archived <= backup.compactRevision());
         long lastRevision = evidence.sizes().orElseThrow().lastRevision(evidence.lineage());
+        if (lastRevision == 0) {
+            // The lineage has only suspect backups, which nothing must continue.
+            return;
+        }
         var doubt = new CurrentLineage.Unverified(lastRevision, backup.takenAt(), compactedArchive);
         CurrentLineage last = current(state).orElseThrow();
         if (last.unverifiedAt(backup.takenAt()).isEmpty()) {

@@ -19,6 +19,7 @@ import dev.quorate.cli.output.Table;
 import picocli.CommandLine.Command;
 
 import java.io.IOException;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -154,6 +155,13 @@ public final class BackupStatusCommand extends RepositoryCommand {
         var several =
                 window.items().stream().map(item -> item.revisions().lineage()).distinct().count()
                         > 1;
+        Optional<WindowInfo.Item> latest =
+                window.items().stream()
+                        .filter(range ->
+                                several
+                                        && window.latest()
+                                                .equals(Optional.of(range.revisions().lineage())))
+                        .max(Comparator.comparingLong(range -> range.revisions().last()));
         for (var range : window.items()) {
             LineageId lineage = range.revisions().lineage();
             table.row(
@@ -162,10 +170,7 @@ public final class BackupStatusCommand extends RepositoryCommand {
                     Long.toString(range.confirmedRevision()),
                     Text.time(range.until()),
                     Integer.toString(range.snapshots().size()),
-                    lineage
-                            + (several && window.latest().equals(Optional.of(lineage))
-                                    ? " (latest)"
-                                    : ""));
+                    lineage + (latest.equals(Optional.of(range)) ? " (latest)" : ""));
         }
         terminal().data(table, "No restorable revisions found.");
         if (!window.branches().isEmpty()) {

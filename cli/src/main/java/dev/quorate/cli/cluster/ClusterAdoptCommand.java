@@ -354,6 +354,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         StoreAddress location;
         if (address.isPresent()) {
             location = address.get();
+            services().kitStore().warnIfMoved(kit, location, given.fingerprints(), terminal());
         } else {
             location = services().kitReader().store(kit);
             services().kitStore().requireCurrent(kit, location, given.fingerprints(), terminal());

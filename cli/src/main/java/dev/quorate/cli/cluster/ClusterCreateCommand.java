@@ -400,7 +400,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
     private void warnOfMissingEscrow(ClusterSpec created) {
         if (EscrowService.missing(created)) {
             terminal().warning("without an escrow, the CAs are lost if this machine is lost");
-            terminal().next(RecoveryKits.issue(created.name()));
+            terminal().next(RecoveryKits.issue(created));
         }
     }
 

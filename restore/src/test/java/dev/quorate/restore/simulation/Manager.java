@@ -5,6 +5,9 @@ import dev.quorate.backup.archiver.ArchiverSetup;
 import dev.quorate.backup.archiver.BaseSnapshots.Base;
 import dev.quorate.backup.archiver.SteppedArchiver;
 import dev.quorate.backup.capture.SnapshotBackup;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
@@ -18,6 +21,7 @@ import dev.quorate.backup.status.ChainKeys;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.verify.RepositoryCheck;
 import dev.quorate.backup.verify.VerifyOptions;
+import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.simulation.Violation;
 import dev.quorate.manager.spec.value.Incarnation;
@@ -218,8 +222,25 @@ final class Manager {
                 });
     }
 
+    /// Keeps the data of a cluster that was rolled back, as `backup accept-loss` does. Until then,
+    /// a prune is refused.
+    private void acceptRollbacks(SourceCluster site, BackupStore store)
+            throws IOException, InterruptedException {
+        VerifyingKey trusted = site.key().verifyingKey();
+        var repository = BackupRepository.open(store, site.name()).trusting(trusted);
+        Catalog catalog = repository.catalog();
+        Optional<Backup> newest = catalog.awaitingAcceptance(trusted);
+        if (!catalog.undecided(trusted).isEmpty() && newest.isPresent()) {
+            world.log("the operator accepts the loss");
+            repository.record(
+                    Suspicion.Acceptance.of(newest.get().manifest(), "test", world.instant()),
+                    site.key());
+        }
+    }
+
     private void prune(SimulatedProcess program, SourceCluster site, BackupStore store)
             throws IOException, InterruptedException {
+        acceptRollbacks(site, store);
         var retention =
                 new Pruner(
                         BackupRepository.open(store, site.name()),

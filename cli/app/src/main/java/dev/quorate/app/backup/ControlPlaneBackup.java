@@ -89,8 +89,7 @@ public final class ControlPlaneBackup {
 
     /// Returns the commands that resolve [#unprotected].
     public static Remedy enable(ClusterSpec spec) {
-        Remedy escrow =
-                spec.backup().escrow().isEmpty() ? RecoveryKits.issue(spec.name()) : Remedy.NONE;
+        Remedy escrow = spec.backup().escrow().isEmpty() ? RecoveryKits.issue(spec) : Remedy.NONE;
         if (!spec.accessibleHosts().isEmpty()) {
             return escrow;
         }

@@ -138,7 +138,7 @@ final class ProductionChecklist {
         if (lacks.isEmpty()) {
             return item.ok("separate keys");
         }
-        return item.note(String.join(", and ", lacks), RecoveryKits.issue(name));
+        return item.note(String.join(", and ", lacks), RecoveryKits.issue(spec));
     }
 
     private CheckResult encryption() throws IOException {

@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.ShellText;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreOpener;
@@ -45,10 +46,11 @@ public final class KitStore {
             }
             for (StoreAddress named : stores(newest)) {
                 // A pod may reach the same bucket at another endpoint than the operator. After a
-                // move
-                // to another server, the last backup here still has the old endpoint.
+                // move, the last backup here still has the old endpoint.
                 boolean atOtherEndpoint =
-                        named.toString().equals(address.toString()) && names(ofLastBackup, named);
+                        named.toString().equals(address.toString())
+                                && names(ofLastBackup, named)
+                                && !names(ofLastBackup, address);
                 if (atOtherEndpoint) {
                     return true;
                 }
@@ -71,11 +73,15 @@ public final class KitStore {
             RecoveryKit kit, StoreAddress address, List<String> trusted, NoticeListener notices)
             throws IOException {
         Optional<Settings> settings = read(kit, address, trusted, notices);
-        if (settings.isEmpty() || settings.get().isInUse(address)) {
+        if (settings.isEmpty()) {
+            return;
+        }
+        BackupSettings newest = settings.get().newest();
+        if (settings.get().isInUse(address)) {
+            warnIfSecondary(newest, address, notices);
             return;
         }
 
-        BackupSettings newest = settings.get().newest();
         Remedy oldStore =
                 Remedy.repeat()
                         .withAll(address.asOf(Optional.empty()).arguments())
@@ -93,6 +99,17 @@ public final class KitStore {
         Optional<Settings> settings = read(kit, address, trusted, notices);
         if (settings.isPresent() && settings.get().isMarked(address)) {
             notices.warning(describe(kit, address, settings.get().newest()));
+        }
+    }
+
+    private static void warnIfSecondary(
+            BackupSettings newest, StoreAddress address, NoticeListener notices) {
+        String id = address.asOf(Optional.empty()).id();
+        if (newest.store().isPresent()
+                && newest.secondary().map(StoreAddress::id).equals(Optional.of(id))) {
+            notices.warning(
+                    "the kit names the secondary store, which may lack the newest backups; for the primary store, add%s"
+                            .formatted(ShellText.arguments(newest.store().get().arguments())));
         }
     }
 

@@ -90,7 +90,7 @@ record NewKitCheck(
         requireOutsideState(store);
         if (isOverridden()) {
             notices.warning(
-                    "%s has new keys, and cannot open %s"
+                    "%s has new keys, and cannot open %s; the earlier kit still opens new backups until you remove its recipients from the spec"
                             .formatted(
                                     request.file(),
                                     encryptedBackups(
@@ -187,9 +187,7 @@ record NewKitCheck(
         Remedy replace =
                 Remedy.repeat()
                         .overriding(SafetyCheck.LOST_KIT)
-                        .comment(
-                                "if the kit is lost or has leaked; a new kit cannot open the"
-                                        + " existing backups");
+                        .comment("if the kit is lost; a new kit cannot open the existing backups");
         return ErrorCode.CREDENTIALS_INVALID.error(
                 absence() + ", and " + existing,
                 RecoveryKit.COPY_THE_KIT.or(alternative).or(replace));

@@ -65,6 +65,20 @@ public final class RecoveryKits {
         return issue(cluster, cluster + ".kit");
     }
 
+    /// Like [#issue(String)], for a cluster that may still have the default store.
+    public static Remedy issue(ClusterSpec spec) {
+        if (spec.backup().store().isPresent()) {
+            return issue(spec.name());
+        }
+        return Remedy.check(
+                        "set backup.store in the spec, because a kit needs a store outside the"
+                                + " state directory")
+                .then(
+                        Subcommand.CLUSTER_APPLY
+                                .on(spec.name())
+                                .with("-f", "SPEC", "--recovery-kit", spec.name() + ".kit"));
+    }
+
     /// Returns the command that updates an outdated kit.
     public static Remedy refresh(String cluster) {
         return issue(cluster, "FILE").comment("FILE is your copy of the kit; it keeps its keys");

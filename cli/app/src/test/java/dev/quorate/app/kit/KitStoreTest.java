@@ -41,6 +41,17 @@ class KitStoreTest {
     }
 
     @Test
+    void formerSecondaryWithTheSameBucketNameHasMoved() {
+        BackupSettings both =
+                SpecReader.defaults()
+                        .withStores(Optional.of(ELSEWHERE), Optional.of(OF_KIT))
+                        .backup();
+
+        assertThat(new KitStore.Settings(both, both).isInUse(OF_KIT)).isTrue();
+        assertThat(new KitStore.Settings(using(ELSEWHERE), both).isInUse(OF_KIT)).isFalse();
+    }
+
+    @Test
     void storeAsOfAnEarlierTimeIsTheSameStore() {
         var settings = new KitStore.Settings(using(OF_KIT), using(ELSEWHERE));
 

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.OperatorException;
 import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.S3Options;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -106,5 +108,16 @@ class RecoveryKitTest {
                     .hasMessageContaining("shop.kit")
                     .hasMessageNotContaining("AGE-SECRET");
         }
+    }
+
+    @Test
+    void adviceForAClusterOnTheDefaultStoreBeginsWithAnotherStore() {
+        ClusterSpec onDefault = SpecReader.defaults();
+
+        assertThat(RecoveryKits.issue(onDefault).lines().getFirst()).contains("set backup.store");
+        assertThat(RecoveryKits.issue(onDefault.withStore(STORE)).lines())
+                .singleElement()
+                .asString()
+                .startsWith("quorate cluster apply");
     }
 }

@@ -64,7 +64,9 @@ class NewPodScenariosTest {
         if (emptied) {
             production.etcd.data = world.emptyHistory();
         }
-        production.replacePod(3);
+        production.loseState();
+        production.write(3);
+        production.compact();
 
         assertThat(production.revision()).isLessThan(clone.revision());
         assertThat(production.backUp().lostHistory()).isEqualTo(emptied);

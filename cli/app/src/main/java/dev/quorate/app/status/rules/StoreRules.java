@@ -230,7 +230,7 @@ public final class StoreRules {
                                     Reason.ESCROW_MISSING,
                                     "there is no escrow: the CAs are lost if Quorate's state is"
                                             + " lost")
-                            .withRemedy(RecoveryKits.issue(facts.name())));
+                            .withRemedy(RecoveryKits.issue(facts.spec())));
         }
         return ControlPlaneBackup.unprotected(facts.spec())
                 .map(message ->
