@@ -88,7 +88,7 @@ class ChecklistIT {
         assertThat(first.out())
                 .containsPattern("recovery kit +NOTE +the backups are not encrypted");
         assertThat(first.err())
-                .contains("next:  quorate cluster apply -c prod --recovery-kit prod.kit");
+                .contains("next:  set backup.store in the spec", "--recovery-kit prod.kit");
 
         var followed = new ArrayList<String>();
         for (var notes = operator.notes(); !notes.isEmpty(); notes = operator.notes()) {
