@@ -26,6 +26,7 @@ import dev.quorate.manager.spec.value.ClusterId;
 import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.restore.install.RestoreTool;
 import dev.quorate.restore.install.RestoreTool.Input;
+import dev.quorate.restore.rebuild.AssumedLease;
 import dev.quorate.restore.verify.RestoreVerification;
 import dev.quorate.restore.verify.RestoreVerifier;
 
@@ -54,6 +55,7 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
     private boolean kept = true;
     private boolean verificationBegun;
     private Optional<RebuildResult> rebuilt = Optional.empty();
+    private List<AssumedLease> assumedLeases = List.of();
     private Optional<RestoreVerification> verification = Optional.empty();
 
     /// The result of checking a file that an earlier command has built.
@@ -89,6 +91,7 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
                 source.writeTo(file, Trailer.OMITTED, scratch, scratch, transfer);
         RebuildResult built = result.snapshot().rebuilt();
         rebuilt = Optional.of(built);
+        assumedLeases = result.snapshot().contents().assumedLeases();
         checksum = new BackgroundTask<>("snapshot-checksum", built::hash);
         return result.fetch();
     }
@@ -113,6 +116,11 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
                         members.size() - places.size())
                 .requireSpace();
         SnapshotRebuilder.requireSpace(plan, scratch, scratch);
+    }
+
+    /// Returns the leases to which [#build] has given the default TTL.
+    public List<AssumedLease> assumedLeases() {
+        return assumedLeases;
     }
 
     /// Reads the users of the file that [#build] has written.

@@ -105,13 +105,16 @@ public record Manifest(
     /// @param disputed whether other members or the earlier backups contradict the snapshot, which
     ///   then neither confirms nor refutes the archive
     /// @param samples by revision; absent from imported files and the backups of 0.1.0
+    /// @param keysWithoutLease the keys that are not meant to expire; absent from the backups of
+    ///   0.1.0
     public record Keyspace(
             PublishedDigest digest,
             boolean disputed,
             WriterId writer,
-            Optional<List<Sample>> samples) {
+            Optional<List<Sample>> samples,
+            Optional<Long> keysWithoutLease) {
         public Keyspace(PublishedDigest digest, boolean disputed, WriterId writer) {
-            this(digest, disputed, writer, Optional.empty());
+            this(digest, disputed, writer, Optional.empty(), Optional.empty());
         }
     }
 

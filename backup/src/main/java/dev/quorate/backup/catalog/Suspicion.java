@@ -25,7 +25,8 @@ public record Suspicion(Cause cause, String message, Optional<Boolean> undecided
     /// The sign of data loss that makes a snapshot suspect. The names are part of the repository
     /// format.
     public enum Cause {
-        /// More than half of the keys are gone. The snapshot may still continue the history.
+        /// More than half of the keys without a lease are gone. The snapshot may still continue the
+        /// history.
         KEY_COUNT,
         /// Other data has taken the place of the cluster's, as after a new installation or a
         /// rollback. Unlike a lower key count, this never becomes normal with time.

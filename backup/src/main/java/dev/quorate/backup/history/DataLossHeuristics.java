@@ -24,13 +24,26 @@ public final class DataLossHeuristics {
     private DataLossHeuristics() {}
 
     /// The statistics of a snapshot file.
-    public record SnapshotStats(Instant takenAt, long revision, long keys) {
-        static SnapshotStats of(Manifest manifest) {
-            return new SnapshotStats(manifest.takenAt(), manifest.revision(), manifest.keys());
+    ///
+    /// @param keys those without a lease, because the others are meant to expire, as Kubernetes
+    ///   events are; empty for a backup of 0.1.0
+    public record SnapshotStats(Instant takenAt, long revision, Optional<Long> keys) {
+        public SnapshotStats(Instant takenAt, long revision, long keys) {
+            this(takenAt, revision, Optional.of(keys));
         }
 
-        private boolean lostHalfOf(SnapshotStats before) {
-            return keys < before.keys / 2;
+        public static SnapshotStats of(Manifest manifest) {
+            return new SnapshotStats(
+                    manifest.takenAt(),
+                    manifest.revision(),
+                    manifest.keyspace().keysWithoutLease());
+        }
+
+        /// Returns false if either count is unknown.
+        public boolean lostHalfOf(SnapshotStats before) {
+            return keys.isPresent()
+                    && before.keys.isPresent()
+                    && keys.get() < before.keys.get() / 2;
         }
     }
 
@@ -64,9 +77,11 @@ public final class DataLossHeuristics {
                         suspicions.add(
                                 new Suspicion(
                                         Suspicion.Cause.KEY_COUNT,
-                                        "the key count dropped by more than half: %d now, %d in backup %s"
+                                        "the key count dropped by more than half: %d now, %d in backup %s (keys without a lease)"
                                                 .formatted(
-                                                        taken.keys(), then.keys(), before.id())));
+                                                        taken.keys().orElseThrow(),
+                                                        then.keys().orElseThrow(),
+                                                        before.id())));
                     }
                 });
         return suspicions;

@@ -265,7 +265,9 @@ public final class EvidenceCollector {
                             file,
                             report);
         }
-        var stats = new DataLossHeuristics.SnapshotStats(takenAt, report.revision(), report.keys());
+        var stats =
+                new DataLossHeuristics.SnapshotStats(
+                        takenAt, report.revision(), report.keysWithoutLease());
         var sizes =
                 new HistoryEvidence.Sizes(
                         stats,

@@ -277,7 +277,8 @@ public final class SnapshotUploader {
                         digest,
                         checked.suspicions().stream().anyMatch(Suspicion::disputes),
                         WriterId.ofThisProcess(),
-                        publish(checked.samples(), draft.recipients().any())),
+                        publish(checked.samples(), draft.recipients().any()),
+                        Optional.of(report.keysWithoutLease())),
                 token);
     }
 

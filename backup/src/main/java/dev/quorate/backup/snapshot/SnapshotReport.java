@@ -20,6 +20,7 @@ import java.util.List;
 /// @param totalEntries in all buckets; the total that `snapshot status` shows in 3.4 and 3.5
 /// @param keys the number of keys that a client can read; the total that `snapshot status` shows in
 ///   3.6 and later, except that etcd also counts the entry left by a revision bump
+/// @param leasedKeys those of `keys` that are attached to a lease
 /// @param hashKv the HashKV at `revision` and `compactRevision`
 /// @param statusHash the hash that `snapshot status` shows
 /// @param keyspaceDigest the [dev.quorate.backup.snapshot.mvcc.KeyspaceDigest] at `revision`
@@ -37,11 +38,17 @@ public record SnapshotReport(
         long entries,
         long totalEntries,
         long keys,
+        long leasedKeys,
         int hashKv,
         int statusHash,
         long keyspaceDigest,
         SnapshotState state,
         List<Corruption> warnings) {
+
+    /// Returns the number of keys that are not meant to expire.
+    public long keysWithoutLease() {
+        return keys - leasedKeys;
+    }
 
     SnapshotReport withChecksums(DatabaseDigest.Result digest) {
         return new SnapshotReport(
@@ -57,6 +64,7 @@ public record SnapshotReport(
                 entries,
                 totalEntries,
                 keys,
+                leasedKeys,
                 hashKv,
                 statusHash,
                 keyspaceDigest,
@@ -82,6 +90,7 @@ public record SnapshotReport(
                 entries,
                 totalEntries,
                 keys,
+                leasedKeys,
                 hashKv,
                 statusHash,
                 keyspaceDigest,

@@ -39,6 +39,7 @@ final class SnapshotScan {
     private long lastMain;
     private long entries;
     private long totalEntries;
+    private long leasedKeys;
     private int hashKv;
     private long keyspaceDigest;
 
@@ -78,8 +79,8 @@ final class SnapshotScan {
     }
 
     /// Corrects the sums of the first pass, which could not know the entries that later ones
-    /// replace. It reads only the revision keys, because the first pass has already validated the
-    /// values.
+    /// replace. It decodes a value only for its lease, because the first pass has already validated
+    /// them.
     void excludeReplaced(HashKvReader reader, Arena arena)
             throws IOException, InterruptedException {
         // In a rebuilt file, every entry is the newest put of its key.
@@ -97,6 +98,7 @@ final class SnapshotScan {
             }
             if (!live.contains(i)) {
                 keyspaceDigest -= terms.of(entry);
+                excludeLease(entry);
             }
             allowInterrupt(i);
         }
@@ -105,6 +107,15 @@ final class SnapshotScan {
                     index.live() > 0
                             ? sum.value()
                             : reader.hashWithoutLiveKeys(revision(), compactRevision);
+        }
+    }
+
+    private void excludeLease(EntryCursor replaced) throws SnapshotException {
+        if (leasedKeys > 0) {
+            replaced.readKeyValue();
+            if (replaced.lease() != 0) {
+                leasedKeys--;
+            }
         }
     }
 
@@ -122,6 +133,7 @@ final class SnapshotScan {
                 entries,
                 totalEntries,
                 index.readable(),
+                leasedKeys,
                 hashKv,
                 status.value(),
                 keyspaceDigest,
@@ -141,6 +153,9 @@ final class SnapshotScan {
             revisions.add(entry);
             index.record(entry);
             keyspaceDigest += terms.of(entry);
+            if (entry.lease() != 0) {
+                leasedKeys++;
+            }
             entries++;
             allowInterrupt(entries);
         }

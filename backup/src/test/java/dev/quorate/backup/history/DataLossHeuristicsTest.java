@@ -80,7 +80,7 @@ public class DataLossHeuristicsTest {
                 new Manifest.Source("dev-1", new MemberId(1), figures.revision()),
                 figures.revision(),
                 compactRevision,
-                figures.keys(),
+                figures.keys().orElse(1000L),
                 42,
                 digest,
                 digest,
@@ -91,7 +91,11 @@ public class DataLossHeuristicsTest {
                 figures.takenAt(),
                 suspicions,
                 new Manifest.Keyspace(
-                        PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1"), samples),
+                        PublishedDigest.NONE,
+                        false,
+                        new WriterId("0a0b0c0d", "ops1"),
+                        samples,
+                        figures.keys()),
                 Optional.empty());
     }
 
@@ -111,6 +115,21 @@ public class DataLossHeuristicsTest {
 
         assertThat(take(at, 1_000 + at.toHours(), 20).manifest().suspect()).isFalse();
         assertThat(take(at.plus(every), 1_001 + at.toHours(), 21).manifest().suspect()).isFalse();
+    }
+
+    /// Most of its 1,000 keys may have been events.
+    @Test
+    void backupWithoutTheCountIsNotCompared() {
+        Manifest old = manifest(new SnapshotStats(START, 1_000, Optional.empty()), List.of());
+        taken.add(
+                new Backup(
+                        old,
+                        new SignatureStatus.Signed(KEY.verifyingKey()),
+                        Optional.empty(),
+                        false));
+
+        assertThat(take(Duration.ofHours(1), 1_100, 100).suspect()).isFalse();
+        assertThat(take(Duration.ofHours(2), 1_200, 20).suspect()).isTrue();
     }
 
     @Test

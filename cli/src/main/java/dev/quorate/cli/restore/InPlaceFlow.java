@@ -205,6 +205,8 @@ final class InPlaceFlow extends InPlaceOptions {
         terminal.note(field("Revision", "bumped to " + result.servedRevision()));
         terminal.note(verification(result));
         terminal.note(field("Time", result.seconds().text(true)));
+        RestoreView.warnOfAssumedLeases(
+                result.assumedLeases(), Optional.of(result.cluster()), terminal);
         var undo =
                 Subcommand.RESTORE_UNDO
                         .on(result.cluster())

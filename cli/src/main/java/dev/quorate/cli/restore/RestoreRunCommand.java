@@ -175,6 +175,8 @@ public final class RestoreRunCommand extends TargetCommand {
                                         .orElseGet(() -> "to " + result.file().orElseThrow()),
                                 Text.duration(result.seconds().total())));
         RestoreView.details(result).forEach(terminal::note);
+        RestoreView.warnOfAssumedLeases(
+                result.contents().assumedLeases(), result.cluster(), terminal);
         result.cluster()
                 .ifPresent(name ->
                         terminal.next(

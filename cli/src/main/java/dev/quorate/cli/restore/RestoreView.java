@@ -1,5 +1,7 @@
 package dev.quorate.cli.restore;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.restore.InspectionSkipped;
 import dev.quorate.app.restore.RestoreContents;
@@ -7,18 +9,22 @@ import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreResult;
 import dev.quorate.backup.format.RevisionRange;
+import dev.quorate.cli.command.Terminal;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.rebuild.AssumedLease;
 import dev.quorate.restore.rebuild.KubernetesEncryptionKey;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /// Formats restore plans and results as text.
 final class RestoreView {
     static final String DATA_LOSS = "Data loss";
+    private static final int LEASES_SHOWN = 10;
 
     private RestoreView() {}
 
@@ -97,6 +103,37 @@ final class RestoreView {
         }
         lines.add(field("Time", result.seconds().text(result.cluster().isPresent())));
         return lines;
+    }
+
+    /// Names the keys of the leases whose TTL is unknown. Such a lease may hold a lock that had
+    /// long been released.
+    ///
+    /// @param cluster empty after a restore to a file
+    static void warnOfAssumedLeases(
+            List<AssumedLease> leases, Optional<String> cluster, Terminal terminal) {
+        for (AssumedLease lease : leases.subList(0, Math.min(leases.size(), LEASES_SHOWN))) {
+            String keys = String.join(", ", lease.keys());
+            if (lease.keyCount() > lease.keys().size()) {
+                keys += " and %d more".formatted(lease.keyCount() - lease.keys().size());
+            }
+            terminal.warning(
+                    "lease %s has an unknown TTL, and now lasts 1h; its keys: %s"
+                            .formatted(lease.id(), keys));
+            Remedy etcdctl = Remedy.shell("etcdctl");
+            String when = "in the restored cluster, ";
+            if (cluster.isPresent()) {
+                etcdctl = Subcommand.ETCDCTL.on(cluster.get()).with("--");
+                when = "";
+            }
+            terminal.next(
+                    etcdctl.with("lease", "revoke", lease.id())
+                            .comment(when + "if it is a lock; deletes those keys"));
+        }
+        if (leases.size() > LEASES_SHOWN) {
+            terminal.warning(
+                    "further leases have an unknown TTL; restore plan --inspect -o json names their"
+                            + " keys");
+        }
     }
 
     static String estimate(RestorePreview.Estimate estimate, boolean cluster) {

@@ -5,6 +5,7 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.history.DataLossHeuristics.SnapshotStats;
 import dev.quorate.backup.log.RecoveryWindow.Range;
 
 import java.util.ArrayList;
@@ -137,24 +138,26 @@ final class ChainWarnings {
     private static void replaced(
             RestorableCatalog catalog, RestoreChain chain, List<String> warnings) {
         var keys = chain.base().manifest().keys();
+        var restored = SnapshotStats.of(chain.base().manifest());
         catalog.selectableWindow().newest().stream()
                 .dropWhile(range -> !range.lineage().equals(chain.lineage()))
                 .skip(1)
-                .filter(before -> keys < lastKeys(catalog, before) / 2)
+                .filter(before ->
+                        restored.lostHalfOf(SnapshotStats.of(lastBackup(catalog, before))))
                 .findFirst()
                 .ifPresent(before ->
                         warnings.add(
                                 "The cluster was restored or re-created, and this backup has only %s. It had %d before. To restore the data as of %s, use --to-revision %s@%d."
                                         .formatted(
                                                 Text.count(keys, "key"),
-                                                lastKeys(catalog, before),
+                                                lastBackup(catalog, before).keys(),
                                                 Text.time(before.until()),
                                                 before.lineage(),
                                                 before.last())));
     }
 
-    private static long lastKeys(RestorableCatalog catalog, Range range) {
-        return catalog.usable(range.lineage()).getLast().manifest().keys();
+    private static Manifest lastBackup(RestorableCatalog catalog, Range range) {
+        return catalog.usable(range.lineage()).getLast().manifest();
     }
 
     private static void rolledBack(

@@ -40,16 +40,12 @@ public record RebuiltSnapshot(
             StagedInputs inputs, RebuildOptions options, Path target, Trailer trailer)
             throws IOException, InterruptedException {
         try (var sample = new BackgroundTask<>("rebuild-check", () -> compare(inputs))) {
-            var counter = new ContentSummary.Counter();
+            var counter = new ContentSummary.Counter(inputs);
             var rebuilt = options.applyTo(inputs.rebuild()).writeTo(target, trailer, counter);
             try {
                 requireDigest(inputs, rebuilt);
                 return new RebuiltSnapshot(
-                        inputs.chain(),
-                        inputs.leases(),
-                        rebuilt,
-                        counter.summary(inputs),
-                        sample.get());
+                        inputs.chain(), inputs.leases(), rebuilt, counter.summary(), sample.get());
             } catch (Throwable failed) {
                 Files.delete(target);
                 throw failed;

@@ -173,6 +173,7 @@ class RestoreVerifierTest {
                 10,
                 20,
                 KEYS,
+                0,
                 42,
                 42,
                 42,

@@ -170,7 +170,8 @@ public final class EntryCursor extends Entry {
         tombstone = length == TOMBSTONE_BYTES;
     }
 
-    private void readKeyValue() throws SnapshotException {
+    /// Decodes the `KeyValue` of the entry that [#nextRevisionKey] has reached.
+    public void readKeyValue() throws SnapshotException {
         fields.read(encodedOffset, encodedLength);
         if (tombstone ? !fields.onlyKey() : encodedLength > 0 && !fields.isValidPut(main)) {
             throw new SnapshotException(

@@ -6,6 +6,7 @@ import dev.quorate.Remedy;
 import dev.quorate.app.restore.PhaseTimes;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.restore.rebuild.AssumedLease;
 
 import java.time.Duration;
 import java.util.List;
@@ -23,6 +24,7 @@ import java.util.Optional;
 /// @param outageSeconds from stopping the first old member until clients could use the new ones;
 ///   empty if the outage may have begun earlier, or has not ended
 /// @param recovered present for a quorum recovery, unless it was resumed
+/// @param assumedLeases empty if an earlier command has built the snapshot
 /// @param remaining the commands that the owner of an adopted cluster still has to run
 public record InPlaceResult(
         String cluster,
@@ -38,6 +40,7 @@ public record InPlaceResult(
         Optional<Duration> outageSeconds,
         Optional<Recovered> recovered,
         @JsonProperty("phaseSeconds") PhaseTimes seconds,
+        List<AssumedLease> assumedLeases,
         Remedy remaining) {
     /// The outcome of the comparison after the old members had stopped.
     ///

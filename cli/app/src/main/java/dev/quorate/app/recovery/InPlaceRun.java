@@ -52,6 +52,7 @@ import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.install.RestoreTool;
 import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
 import dev.quorate.restore.plan.RestoreChain;
+import dev.quorate.restore.rebuild.AssumedLease;
 import dev.quorate.restore.verify.RestoreVerification;
 
 import java.io.IOException;
@@ -320,7 +321,13 @@ public final class InPlaceRun {
         replacement.finish();
         time.end(Part.BACKUP);
         PhaseTimes times = PhaseTimes.of(beginning.planning(), time.phases(), time.of(Part.BACKUP));
-        var ending = new Ending(source.verification(), untilServing, times, remaining);
+        var ending =
+                new Ending(
+                        source.verification(),
+                        untilServing,
+                        times,
+                        source.assumedLeases(),
+                        remaining);
         return result(record, committed, view, beginning, ending);
     }
 
@@ -469,6 +476,7 @@ public final class InPlaceRun {
                 wasDownBefore(committed.request()) ? Optional.empty() : ending.untilServing(),
                 beginning.recovered(),
                 ending.times(),
+                ending.assumedLeases(),
                 ending.remaining());
     }
 
@@ -614,6 +622,7 @@ public final class InPlaceRun {
             Optional<RestoreVerification> verified,
             Optional<Duration> untilServing,
             PhaseTimes times,
+            List<AssumedLease> assumedLeases,
             Remedy remaining) {}
 
     private interface BackupAction {

@@ -1,5 +1,6 @@
 package dev.quorate.app.restore;
 
+import dev.quorate.restore.rebuild.AssumedLease;
 import dev.quorate.restore.rebuild.ContentSummary;
 import dev.quorate.restore.rebuild.KubernetesEncryptionKey;
 
@@ -11,6 +12,7 @@ public record RestoreContents(
         long leases,
         long leasesRecreated,
         long leasesWithDefaultTtl,
+        List<AssumedLease> assumedLeases,
         long alarmsDropped,
         List<KubernetesEncryptionKey> encryptionKeys) {
     static RestoreContents of(ContentSummary summary) {
@@ -19,6 +21,7 @@ public record RestoreContents(
                 summary.leases(),
                 summary.leasesRecreated(),
                 summary.leasesWithDefaultTtl(),
+                summary.assumedLeases(),
                 summary.alarms(),
                 summary.encryptionKeys());
     }
