@@ -148,8 +148,9 @@ class PublicContractTest {
         new Shell(directory.resolve("home")).register("dev");
 
         run("cluster destroy -c dev --yes").expectRefusal(7, "--confirm dev");
+        // One method accepts --yes, and one refuses it.
         assertThat(matches("cli/src/main/java", "\\.yes\\b"))
-                .containsExactly("Terminal.java: .yes");
+                .containsExactly("Terminal.java: .yes", "Terminal.java: .yes");
     }
 
     @Test

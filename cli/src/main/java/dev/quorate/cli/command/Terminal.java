@@ -250,6 +250,13 @@ public final class Terminal implements ProgressListener {
         }
     }
 
+    /// Throws if `--yes` would answer a prompt that only an operator may answer.
+    public void refuseYes(ConfirmOptions options, OperatorException refusal) {
+        if (options.yes) {
+            throw refusal;
+        }
+    }
+
     /// Returns whether the operator can answer a prompt.
     public boolean isInteractive(ConfirmOptions options) {
         return !options.noInput && environment.terminal();

@@ -48,10 +48,11 @@ public record HostKeyPrompt(Terminal terminal, ConfirmOptions options, HostTrust
         String problem =
                 Text.count(unknown.size(), "host key is", "host keys are") + " not trusted";
         Remedy trustFirst = trust.command().then(Remedy.RETRY);
-        if (options.yes) {
-            throw ErrorCode.SSH_HOST_KEY_UNKNOWN.error(
-                    problem + ", and --yes confirms a host key only in host trust", trustFirst);
-        }
+        terminal.refuseYes(
+                options,
+                ErrorCode.SSH_HOST_KEY_UNKNOWN.error(
+                        problem + ", and --yes confirms a host key only in host trust",
+                        trustFirst));
         if (!terminal.isInteractive(options)) {
             throw ErrorCode.UNCONFIRMED.error(
                     problem + ", and the session is not interactive", trustFirst);
