@@ -31,7 +31,7 @@ final class HandshakeAttempt {
     HandshakeAttempt(List<KeyManager> keys, List<X509Certificate> trusted, Tls.Version version) {
         this.keys = keys;
         this.version = version;
-        this.trust = new RecordingTrustManager(Tls.trustManager(trusted));
+        this.trust = new RecordingTrustManager(Tls.etcdTrustManager(trusted));
     }
 
     HandshakeResult run(Socket socket, String host, int port) {
@@ -79,18 +79,20 @@ final class HandshakeAttempt {
     }
 
     private HandshakeResult failure(IOException problem) {
-        return trust.validation()
-                .<HandshakeResult>map(judged ->
-                        switch (judged) {
-                            case RecordingTrustManager.Accepted(var served) ->
-                                    new HandshakeResult.Rejected(served, closeReason(problem));
-                            case RecordingTrustManager.Declined(var served, var why) ->
-                                    new HandshakeResult.Untrusted(served, why);
-                        })
-                .orElseGet(() ->
-                        Tls.isNoTls(problem)
-                                ? new HandshakeResult.NoTls(reason(problem))
-                                : new HandshakeResult.Broken(closeReason(problem)));
+        if (Tls.isNoTls(problem)) {
+            return new HandshakeResult.NoTls(reason(problem));
+        }
+        if (Tls.isUnreadableCertificate(problem)) {
+            return new HandshakeResult.Unreadable(reason(problem));
+        }
+        return switch (trust.validation().orElse(null)) {
+            case RecordingTrustManager.Accepted(var served) ->
+                    new HandshakeResult.Rejected(served, closeReason(problem));
+            case RecordingTrustManager.Declined(var served, var why) ->
+                    new HandshakeResult.Untrusted(
+                            served, CertificateRefusal.kindOf(why), reason(why));
+            case null -> new HandshakeResult.Broken(closeReason(problem));
+        };
     }
 
     /// Returns the message of the root cause, which the JDK wraps several times.
@@ -133,7 +135,7 @@ final class HandshakeAttempt {
 
         record Accepted(X509Certificate served) implements Validation {}
 
-        record Declined(X509Certificate served, String reason) implements Validation {}
+        record Declined(X509Certificate served, Exception failure) implements Validation {}
 
         /// Returns the result, or empty if the server has not sent a certificate.
         Optional<Validation> validation() {
@@ -190,11 +192,11 @@ final class HandshakeAttempt {
                 check.run();
                 validation = new Accepted(chain[0]);
             } catch (CertificateException e) {
-                validation = new Declined(chain[0], HandshakeAttempt.reason(e));
+                validation = new Declined(chain[0], e);
                 throw e;
             } catch (RuntimeException e) {
                 // The JDK reports an empty list of CAs in this way.
-                validation = new Declined(chain[0], HandshakeAttempt.reason(e));
+                validation = new Declined(chain[0], e);
                 throw new CertificateException(e);
             }
         }

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeoutException;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLSocketFactory;
 
-/// Performs a TLS handshake to find out which certificate a listener serves.
+/// Performs a TLS handshake to find out which certificate a listener of etcd serves.
 public final class HandshakeProbe {
     private final List<KeyManager> keys;
     private final List<X509Certificate> trusted;
@@ -36,7 +36,7 @@ public final class HandshakeProbe {
 
     /// Returns a factory for ordinary connections with the same certificate and CAs.
     public SSLSocketFactory socketFactory() {
-        return Tls.context(keys, Tls.trustManager(trusted)).getSocketFactory();
+        return Tls.context(keys, Tls.etcdTrustManager(trusted)).getSocketFactory();
     }
 
     /// Returns a probe that presents the given certificate and trusts its CAs.

@@ -12,8 +12,9 @@ public sealed interface HandshakeResult {
         return switch (this) {
             case Completed(var certificate) -> Optional.of(certificate);
             case Rejected(var certificate, var _) -> Optional.of(certificate);
-            case Untrusted(var certificate, var _) -> Optional.of(certificate);
-            case NoTls _, Refused _, Unreachable _, Broken _, TimedOut _ -> Optional.empty();
+            case Untrusted(var certificate, var _, var _) -> Optional.of(certificate);
+            case Unreadable _, NoTls _, Refused _, Unreachable _, Broken _, TimedOut _ ->
+                    Optional.empty();
         };
     }
 
@@ -24,8 +25,13 @@ public sealed interface HandshakeResult {
     /// absence.
     record Rejected(X509Certificate certificate, String reason) implements HandshakeResult {}
 
-    /// The server's certificate is not trusted: wrong CA, wrong name, or expired.
-    record Untrusted(X509Certificate certificate, String reason) implements HandshakeResult {}
+    /// The server's certificate is not trusted.
+    record Untrusted(X509Certificate certificate, CertificateRefusal.Kind kind, String reason)
+            implements HandshakeResult {}
+
+    /// The JDK cannot parse a certificate that the server sent, such as one with an empty subject
+    /// whose alternative names are not marked critical. Go accepts that.
+    record Unreadable(String reason) implements HandshakeResult {}
 
     /// The listener does not use TLS.
     record NoTls(String reason) implements HandshakeResult {}

@@ -2,6 +2,8 @@ package dev.quorate.certs;
 
 import dev.quorate.Remedy;
 
+import org.bouncycastle.jce.provider.BouncyCastleProvider;
+
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -107,7 +109,7 @@ final class PemFile {
                             .with("-in", file, "-out", "key.pem")
                             .comment("decrypts the key"));
         }
-        return PrivateKeys.decode(block.label(), decode(file, block))
+        return PrivateKeys.decodeAnyForm(decode(file, block))
                 .orElseThrow(() ->
                         FileProblem.INVALID.at(
                                 file,
@@ -118,12 +120,30 @@ final class PemFile {
 
     private static X509Certificate certificate(Path file, Pem.Block block) {
         try {
-            var der = new ByteArrayInputStream(decode(file, block));
-            return (X509Certificate)
-                    CertificateFactory.getInstance("X.509").generateCertificate(der);
+            return parse(decode(file, block));
         } catch (CertificateException e) {
             throw FileProblem.INVALID.at(
-                    file, "contains a corrupt certificate: " + e.getMessage(), RESTORE_REMEDY, e);
+                    file,
+                    "contains a certificate that Java cannot read: " + e.getMessage(),
+                    RESTORE_REMEDY,
+                    e);
+        }
+    }
+
+    private static X509Certificate parse(byte[] der) throws CertificateException {
+        try {
+            return (X509Certificate)
+                    CertificateFactory.getInstance("X.509")
+                            .generateCertificate(new ByteArrayInputStream(der));
+        } catch (CertificateException e) {
+            // Go accepts a client certificate with an empty subject, and the JDK can send it.
+            if (!String.valueOf(e.getMessage())
+                    .matches(".*(subject field is empty|Empty subject).*")) {
+                throw e;
+            }
+            return (X509Certificate)
+                    CertificateFactory.getInstance("X.509", new BouncyCastleProvider())
+                            .generateCertificate(new ByteArrayInputStream(der));
         }
     }
 

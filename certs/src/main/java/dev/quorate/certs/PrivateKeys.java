@@ -42,26 +42,31 @@ final class PrivateKeys {
         }
     }
 
-    /// Decodes the content of a PEM block with a PKCS#1, SEC1 or PKCS#8 key, or returns empty.
-    static Optional<PrivateKey> decode(String label, byte[] der) {
+    /// Decodes a PKCS#8, PKCS#1 or SEC1 key, or returns empty. Like Go, it tries each form,
+    /// whatever the label of the PEM block says.
+    static Optional<PrivateKey> decodeAnyForm(byte[] der) {
+        return decode(der).or(() -> decodePkcs1(der)).or(() -> decodeSec1(der));
+    }
+
+    private static Optional<PrivateKey> decodePkcs1(byte[] der) {
         try {
-            return switch (label) {
-                case "RSA PRIVATE KEY" ->
-                        decode(
-                                new AlgorithmIdentifier(
-                                        PKCSObjectIdentifiers.rsaEncryption, DERNull.INSTANCE),
-                                RSAPrivateKey.getInstance(der));
-                case "EC PRIVATE KEY" -> {
-                    var key = ECPrivateKey.getInstance(der);
-                    yield decode(
-                            new AlgorithmIdentifier(
-                                    X9ObjectIdentifiers.id_ecPublicKey, key.getParametersObject()),
-                            key);
-                }
-                default -> decode(der);
-            };
-        } catch (IOException | RuntimeException e) {
+            return decode(
+                    new AlgorithmIdentifier(PKCSObjectIdentifiers.rsaEncryption, DERNull.INSTANCE),
+                    RSAPrivateKey.getInstance(der));
+        } catch (IOException | RuntimeException _) {
             // Bouncy Castle reports malformed input with several unchecked exceptions.
+            return Optional.empty();
+        }
+    }
+
+    private static Optional<PrivateKey> decodeSec1(byte[] der) {
+        try {
+            var key = ECPrivateKey.getInstance(der);
+            return decode(
+                    new AlgorithmIdentifier(
+                            X9ObjectIdentifiers.id_ecPublicKey, key.getParametersObject()),
+                    key);
+        } catch (IOException | RuntimeException _) {
             return Optional.empty();
         }
     }

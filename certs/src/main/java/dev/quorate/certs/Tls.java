@@ -4,20 +4,24 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.net.Urls;
 
+import org.bouncycastle.asn1.ASN1OctetString;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.style.BCStyle;
+import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.util.IPAddress;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
@@ -116,31 +120,77 @@ public final class Tls {
                 .reduce((_, later) -> later);
     }
 
-    /// Returns the DNS names and IP addresses among the subject alternative names.
-    public static List<String> hosts(X509Certificate certificate) {
+    /// Returns whether an issued certificate names this CA and has its signature.
+    public static boolean hasSigned(X509Certificate authority, X509Certificate issued) {
+        if (!authority.getSubjectX500Principal().equals(issued.getIssuerX500Principal())) {
+            return false;
+        }
         try {
-            return Optional.ofNullable(certificate.getSubjectAlternativeNames())
-                    .orElse(List.of())
-                    .stream()
-                    .filter(name ->
-                            name.getFirst().equals(GeneralName.dNSName)
-                                    || name.getFirst().equals(GeneralName.iPAddress))
-                    .map(name -> name.get(1).toString())
-                    .toList();
-        } catch (CertificateParsingException e) {
+            issued.verify(authority.getPublicKey());
+            return true;
+        } catch (GeneralSecurityException _) {
+            return false;
+        }
+    }
+
+    /// Returns the subject alternative names, or none if they are malformed. The JDK drops all of
+    /// them if it dislikes one, such as a URI without a scheme.
+    static List<GeneralName> alternativeNames(X509Certificate certificate) {
+        byte[] extension = certificate.getExtensionValue(Extension.subjectAlternativeName.getId());
+        if (extension == null) {
+            return List.of();
+        }
+        try {
+            byte[] names = ASN1OctetString.getInstance(extension).getOctets();
+            return List.of(GeneralNames.getInstance(names).getNames());
+        } catch (IllegalArgumentException | IllegalStateException _) {
             return List.of();
         }
     }
 
-    /// Returns whether a server certificate is valid for a DNS name or an IP address.
+    /// Returns the DNS names and IP addresses among the subject alternative names.
+    public static List<String> hosts(X509Certificate certificate) {
+        return alternativeNames(certificate).stream().flatMap(name -> host(name).stream()).toList();
+    }
+
+    private static Optional<String> host(GeneralName name) {
+        if (name.getTagNo() == GeneralName.dNSName) {
+            return Optional.of(name.getName().toString());
+        }
+        if (name.getTagNo() != GeneralName.iPAddress) {
+            return Optional.empty();
+        }
+        try {
+            byte[] address = ASN1OctetString.getInstance(name.getName()).getOctets();
+            return Optional.of(InetAddress.getByAddress(address).getHostAddress());
+        } catch (UnknownHostException _) {
+            // The address has an invalid length.
+            return Optional.empty();
+        }
+    }
+
+    /// Returns whether a server certificate is valid for a DNS name or an IP address. As in Go, the
+    /// common name does not count, and a DNS name never matches an address.
     public static boolean covers(X509Certificate certificate, String host) {
-        var wanted =
-                host.contains(":")
-                        ? InetAddress.ofLiteral(host).getHostAddress()
-                        : host.replaceFirst("\\.$", "");
-        var wildcard = wanted.replaceFirst("^[^.]+\\.", "*.");
-        return hosts(certificate).stream()
-                .anyMatch(name -> name.equalsIgnoreCase(wanted) || name.equalsIgnoreCase(wildcard));
+        if (host.contains(":") || IPAddress.isValidIPv4(host)) {
+            String address = InetAddress.ofLiteral(host).getHostAddress();
+            return lists(certificate, GeneralName.iPAddress, address);
+        }
+        String name = host.replaceFirst("\\.$", "");
+        return lists(certificate, GeneralName.dNSName, name)
+                || lists(certificate, GeneralName.dNSName, wildcard(name));
+    }
+
+    /// Returns the wildcard that covers a DNS name.
+    static String wildcard(String name) {
+        return name.replaceFirst("^[^.]+\\.", "*.");
+    }
+
+    private static boolean lists(X509Certificate certificate, int type, String wanted) {
+        return alternativeNames(certificate).stream()
+                .filter(name -> name.getTagNo() == type)
+                .flatMap(name -> host(name).stream())
+                .anyMatch(wanted::equalsIgnoreCase);
     }
 
     /// Returns the CAs in `SSL_CERT_FILE`, or else in the system's bundle.
@@ -237,6 +287,22 @@ public final class Tls {
         }
     }
 
+    /// Returns a trust manager for connections to etcd, which also accepts what `etcdctl` accepts.
+    public static X509ExtendedTrustManager etcdTrustManager(List<X509Certificate> trusted) {
+        return new EtcdTrustManager(trusted);
+    }
+
+    /// Removes the port, which gRPC leaves on a name that it cannot parse.
+    static String withoutPort(@Nullable String host) {
+        return host == null ? "" : host.replaceFirst("^([^:]+):[0-9]+$", "$1");
+    }
+
+    /// Returns true if a handshake has failed because the JDK cannot parse a certificate of the
+    /// server. No trust manager sees such a certificate.
+    public static boolean isUnreadableCertificate(Throwable failure) {
+        return String.valueOf(failure.getMessage()).contains("Failed to parse server certificates");
+    }
+
     /// Returns true if the server rejected the offered TLS version.
     static boolean isVersionAlert(String reason) {
         return reason.endsWith("protocol_version");
@@ -284,11 +350,6 @@ public final class Tls {
             } else {
                 jdk.checkServerTrusted(chain, type, socket);
             }
-        }
-
-        /// Removes the port, which gRPC leaves on a name that it cannot parse.
-        private static String withoutPort(@Nullable String host) {
-            return host == null ? "" : host.replaceFirst("^([^:]+):[0-9]+$", "$1");
         }
 
         private static boolean needsOwnCheck(String host, SSLParameters parameters) {

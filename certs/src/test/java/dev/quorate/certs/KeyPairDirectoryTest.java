@@ -263,7 +263,7 @@ class KeyPairDirectoryTest {
         expect(ErrorCode.CREDENTIALS_INVALID, "no complete 'CERTIFICATE' block");
 
         Files.writeString(files.certificateFile(), block("CERTIFICATE", "MIIB"));
-        expect(ErrorCode.CREDENTIALS_INVALID, "corrupt certificate");
+        expect(ErrorCode.CREDENTIALS_INVALID, "certificate that Java cannot read");
 
         Files.writeString(files.certificateFile(), "\uFEFF" + pem);
         expect(ErrorCode.CREDENTIALS_INVALID, "no complete 'CERTIFICATE' block");

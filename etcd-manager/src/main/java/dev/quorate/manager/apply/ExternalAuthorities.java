@@ -8,7 +8,6 @@ import dev.quorate.certs.Tls;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -47,19 +46,7 @@ record ExternalAuthorities(List<X509Certificate> certificates) {
     /// A CA that was renewed with the same key may be in the file twice. The later one counts.
     private Optional<X509Certificate> issuerOf(X509Certificate issued) {
         return certificates.stream()
-                .filter(authority -> hasSigned(authority, issued))
+                .filter(authority -> Tls.hasSigned(authority, issued))
                 .max(Comparator.comparing(X509Certificate::getNotAfter));
-    }
-
-    private static boolean hasSigned(X509Certificate authority, X509Certificate issued) {
-        if (!authority.getSubjectX500Principal().equals(issued.getIssuerX500Principal())) {
-            return false;
-        }
-        try {
-            issued.verify(authority.getPublicKey());
-            return true;
-        } catch (GeneralSecurityException _) {
-            return false;
-        }
     }
 }

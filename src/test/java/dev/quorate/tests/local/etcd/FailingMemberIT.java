@@ -179,7 +179,7 @@ class FailingMemberIT {
 
         try (var mistaken = new GrpcEtcd(distrusting)) {
             assertThat(mistaken.probe(member.endpoint(), DEADLINE).problem())
-                    .contains("unable to find valid certification path");
+                    .contains("certificate signed by unknown authority");
             assertKind(
                     EtcdException.Kind.UNTRUSTED,
                     () -> mistaken.members(member.endpoint(), true, DEADLINE));

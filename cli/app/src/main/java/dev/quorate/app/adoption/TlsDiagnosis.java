@@ -22,11 +22,15 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /// Checks the credential files, and finds out why a connection failed. gRPC reports most TLS
 /// problems only as a closed connection.
 final class TlsDiagnosis {
+    private static final Remedy RENEW =
+            Remedy.check("check this machine's clock; if it is correct, renew the certificate");
+
     private final ExternalSpec spec;
     private final Instant now;
     private final HandshakeProbe probe;
@@ -109,8 +113,8 @@ final class TlsDiagnosis {
             return;
         }
         switch (result) {
-            case HandshakeResult.Untrusted(var served, var reason) ->
-                    throw untrusted(endpoint, served, reason);
+            case HandshakeResult.Untrusted refusal -> throw untrusted(endpoint, refusal);
+            case HandshakeResult.Unreadable(var reason) -> throw unreadable(endpoint, reason);
             case HandshakeResult.Rejected(var _, var reason) -> throw rejected(endpoint, reason);
             case HandshakeResult.NoTls _, HandshakeResult.Broken _ -> {
                 if (servesPlainHttp(endpoint)) {
@@ -140,29 +144,73 @@ final class TlsDiagnosis {
         }
     }
 
-    private OperatorException untrusted(Endpoint endpoint, X509Certificate served, String reason) {
+    private OperatorException untrusted(Endpoint endpoint, HandshakeResult.Untrusted refusal) {
+        X509Certificate served = refusal.certificate();
+        String reason = refusal.reason();
         var subject = "the server certificate of " + endpoint;
         requireValid(subject, served);
-        // The JDK checks the name only after it has accepted the chain.
-        if (reason.startsWith("No subject alternative") || reason.startsWith("No name matching")) {
+        String unverified = "cannot verify %s: %s".formatted(endpoint, reason);
+        return switch (refusal.kind()) {
+            case UNKNOWN_CA ->
+                    badInput(
+                            ErrorCode.TLS_FAILED,
+                            "%s is not signed by %s (its issuer is %s): %s"
+                                    .formatted(
+                                            subject,
+                                            spec.caFile()
+                                                    .map(file -> "a CA in " + file)
+                                                    .orElse("a CA that this machine trusts"),
+                                            served.getIssuerX500Principal(),
+                                            reason),
+                            Remedy.check("pass etcd's CA with --cacert")
+                                    .comment("with kubeadm: /etc/kubernetes/pki/etcd/ca.crt"));
+            case WRONG_NAME -> wrongName(subject, endpoint, refusal);
+            case CA_EXPIRED -> badInput(ErrorCode.CERT_EXPIRED, unverified, RENEW);
+            case PROPERTY ->
+                    badInput(
+                            ErrorCode.TLS_FAILED,
+                            unverified,
+                            Remedy.check("correct that property, and issue the certificate again"));
+            case OTHER -> badInput(ErrorCode.TLS_FAILED, unverified, showCertificates(endpoint));
+        };
+    }
+
+    private static OperatorException wrongName(
+            String subject, Endpoint endpoint, HandshakeResult.Untrusted refusal) {
+        List<String> hosts = Tls.hosts(refusal.certificate());
+        String problem = "%s is not valid for %s".formatted(subject, endpoint.address());
+        if (hosts.isEmpty()) {
             return badInput(
                     ErrorCode.TLS_FAILED,
-                    "%s is not valid for %s, only for %s: %s"
-                            .formatted(subject, endpoint.address(), Tls.hosts(served), reason),
-                    Remedy.check("use a name or address from the certificate in --endpoints"));
+                    problem + ": " + refusal.reason(),
+                    Remedy.check(
+                            "issue the server certificate again, with a subject alternative name"));
         }
         return badInput(
                 ErrorCode.TLS_FAILED,
-                "%s is not signed by %s (its issuer is %s): %s"
-                        .formatted(
-                                subject,
-                                spec.caFile()
-                                        .map(file -> "a CA in " + file)
-                                        .orElse("a CA that this machine trusts"),
-                                served.getIssuerX500Principal(),
-                                reason),
-                Remedy.check("pass etcd's CA with --cacert")
-                        .comment("with kubeadm: /etc/kubernetes/pki/etcd/ca.crt"));
+                "%s, only for %s: %s".formatted(problem, hosts, refusal.reason()),
+                Remedy.check("use a name or address from the certificate in --endpoints"));
+    }
+
+    private static OperatorException unreadable(Endpoint endpoint, String reason) {
+        if (reason.contains("subject field is empty")) {
+            return badInput(
+                    ErrorCode.TLS_FAILED,
+                    "the server certificate of %s has an empty subject, which Java cannot read: %s"
+                            .formatted(endpoint, reason),
+                    Remedy.check(
+                            "issue the server certificate (etcd's --cert-file) again, with a"
+                                    + " subject such as CN=etcd"));
+        }
+        return badInput(
+                ErrorCode.TLS_FAILED,
+                "Java cannot read the server certificate of %s: %s".formatted(endpoint, reason),
+                showCertificates(endpoint)
+                        .then(Remedy.check("issue the certificate again without that property")));
+    }
+
+    private static Remedy showCertificates(Endpoint endpoint) {
+        return Remedy.shell("openssl s_client -showcerts").with("-connect", endpoint.toString());
     }
 
     private OperatorException rejected(Endpoint endpoint, String reason) {
@@ -194,8 +242,7 @@ final class TlsDiagnosis {
                     now.isAfter(end)
                             ? "%s expired at %s".formatted(subject, Text.time(end))
                             : "%s is not valid before %s".formatted(subject, Text.time(start)),
-                    Remedy.check(
-                            "check this machine's clock; if it is correct, renew the certificate"));
+                    RENEW);
         }
     }
 }

@@ -9,6 +9,7 @@ import dev.quorate.certs.HandshakeResult.Refused;
 import dev.quorate.certs.HandshakeResult.Rejected;
 import dev.quorate.certs.HandshakeResult.TimedOut;
 import dev.quorate.certs.HandshakeResult.Unreachable;
+import dev.quorate.certs.HandshakeResult.Unreadable;
 import dev.quorate.certs.HandshakeResult.Untrusted;
 import dev.quorate.certs.SerialNumbers;
 
@@ -48,8 +49,10 @@ public record ServedCertificate(
                             onDisk.equals(serial) ? Match.SAME : Match.OTHER, serial, notAfter, "");
             case Rejected(var _, var reason) ->
                     new ServedCertificate(Match.UNTRUSTED, serial, notAfter, reason);
-            case Untrusted(var _, var reason) ->
+            case Untrusted(var _, var _, var reason) ->
                     new ServedCertificate(Match.UNTRUSTED, serial, notAfter, reason);
+            case Unreadable(var reason) ->
+                    new ServedCertificate(Match.UNTRUSTED, null, Optional.empty(), reason);
             case NoTls(var reason) ->
                     new ServedCertificate(Match.UNTRUSTED, null, Optional.empty(), reason);
             case Broken(var reason) ->

@@ -90,15 +90,17 @@ public record ClientCredentials(
 
     /// Returns a probe that performs handshakes with these credentials.
     public HandshakeProbe handshakes() throws IOException {
-        List<X509Certificate> trusted = List.of();
-        if (caFile.isPresent()) {
-            trusted = Tls.certificates(caFile.get());
-        } else if (tls) {
-            trusted = Tls.machineCas();
-        }
+        List<X509Certificate> trusted = trusted();
         return client.isPresent()
                 ? HandshakeProbe.as(client.get().certFile(), client.get().keyFile(), trusted)
                 : HandshakeProbe.anonymous(trusted);
+    }
+
+    private List<X509Certificate> trusted() throws IOException {
+        if (caFile.isPresent()) {
+            return Tls.certificates(caFile.get());
+        }
+        return tls ? Tls.machineCas() : List.of();
     }
 
     /// @throws EtcdException of kind `UNTRUSTED` if TLS is why the endpoint closes connections
@@ -128,11 +130,7 @@ public record ClientCredentials(
     SslContext context() throws EtcdException {
         try {
             var builder = Http2Tls.configure(SslContextBuilder.forClient());
-            if (caFile.isPresent()) {
-                builder.trustManager(Tls.trustManager(caFile.get()));
-            } else {
-                builder.trustManager(Tls.systemTrustManager());
-            }
+            builder.trustManager(Tls.etcdTrustManager(trusted()));
             if (client.isPresent()) {
                 builder.keyManager(Tls.keyManager(client.get().certFile(), client.get().keyFile()));
             }

@@ -2,6 +2,7 @@ package dev.quorate.manager.etcd.grpc;
 
 import dev.quorate.ErrorText;
 import dev.quorate.Text;
+import dev.quorate.certs.Tls;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 
@@ -159,6 +160,10 @@ final class GrpcFailures {
     /// `NotAfter: DATE`.
     private static String tlsFailure(Status status) {
         var text = errorText(status);
+        if (causes(status).anyMatch(Tls::isUnreadableCertificate)) {
+            return "TLS failed: Java cannot read the server certificate, so issue it again (%s)"
+                    .formatted(text);
+        }
         if (causes(status).anyMatch(CertificateExpiredException.class::isInstance)) {
             return "TLS failed: the server certificate has expired (%s)".formatted(text);
         }

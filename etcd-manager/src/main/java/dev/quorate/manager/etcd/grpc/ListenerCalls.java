@@ -38,7 +38,8 @@ record ListenerCalls(ClientCredentials credentials, Endpoint endpoint, Duration 
         return switch (handshake()) {
             case HandshakeResult.Completed(var served) -> served;
             case HandshakeResult.Rejected(var served, var _) -> served;
-            case HandshakeResult.Untrusted(var served, var _) -> served;
+            case HandshakeResult.Untrusted(var served, var _, var _) -> served;
+            case HandshakeResult.Unreadable(var reason) -> throw unreachable(reason);
             case HandshakeResult.NoTls(var reason) -> throw unreachable(reason);
             case HandshakeResult.Broken(var reason) -> throw unreachable(reason);
             case HandshakeResult.Refused(var reason) -> throw unreachable(reason);
