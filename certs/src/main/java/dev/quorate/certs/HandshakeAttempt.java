@@ -14,6 +14,7 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 
+import javax.net.ssl.ExtendedSSLSession;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSocket;
@@ -86,8 +87,10 @@ final class HandshakeAttempt {
             return new HandshakeResult.Unreadable(reason(problem));
         }
         return switch (trust.validation().orElse(null)) {
-            case RecordingTrustManager.Accepted(var served) ->
+            case RecordingTrustManager.Accepted(var served) when trust.wasAskedForCertificate() ->
                     new HandshakeResult.Rejected(served, closeReason(problem));
+            case RecordingTrustManager.Accepted _ ->
+                    new HandshakeResult.Broken(closeReason(problem));
             case RecordingTrustManager.Declined(var served, var why) ->
                     new HandshakeResult.Untrusted(
                             served, CertificateRefusal.kindOf(why), reason(why));
@@ -123,6 +126,7 @@ final class HandshakeAttempt {
     private static final class RecordingTrustManager extends X509ExtendedTrustManager {
         private final X509ExtendedTrustManager delegate;
         private volatile @Nullable Validation validation;
+        private volatile @Nullable ExtendedSSLSession session;
 
         RecordingTrustManager(X509ExtendedTrustManager delegate) {
             this.delegate = delegate;
@@ -142,9 +146,17 @@ final class HandshakeAttempt {
             return Optional.ofNullable(validation);
         }
 
+        /// Returns whether the server has requested a client certificate. A server lists its
+        /// signature algorithms only in that request.
+        boolean wasAskedForCertificate() {
+            ExtendedSSLSession seen = session;
+            return seen != null && seen.getPeerSupportedSignatureAlgorithms().length > 0;
+        }
+
         @Override
         public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
                 throws CertificateException {
+            session = (ExtendedSSLSession) ((SSLSocket) socket).getHandshakeSession();
             record(chain, () -> delegate.checkServerTrusted(chain, authType, socket));
         }
 

@@ -42,9 +42,9 @@ public sealed interface HandshakeResult {
     /// The host could not be resolved or has no route.
     record Unreachable(String reason) implements HandshakeResult {}
 
-    /// The connection closed before the server sent a certificate. etcd does this with the alert
-    /// `internal_error` if it reads its files while they are being replaced (a retry succeeds), and
-    /// without an alert if its client port does not use TLS.
+    /// The connection closed, and no certificate is known to be the cause. etcd does this with the
+    /// alert `internal_error` if it reads its files while they are being replaced (a retry
+    /// succeeds), and without an alert if its client port does not use TLS.
     record Broken(String reason) implements HandshakeResult {}
 
     /// The handshake did not finish in time.

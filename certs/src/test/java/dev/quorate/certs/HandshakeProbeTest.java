@@ -7,6 +7,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -21,6 +22,9 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
+
+import javax.net.ssl.SSLServerSocket;
+import javax.net.ssl.SSLSocket;
 
 class HandshakeProbeTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -67,6 +71,33 @@ class HandshakeProbeTest {
                     .isInstanceOfSatisfying(
                             HandshakeResult.Rejected.class,
                             rejected -> assertThat(rejected.reason()).isNotBlank());
+        }
+    }
+
+    @Test
+    void doesNotBlameAClientCertificateThatTheServerNeverRequested() throws Exception {
+        var context = Tls.context(Tls.keyManagers(server), Tls.trustManager(server.trusted()));
+        try (var listener =
+                (SSLServerSocket)
+                        context.getServerSocketFactory()
+                                .createServerSocket(0, 5, InetAddress.ofLiteral(HOST))) {
+            listener.setEnabledProtocols(new String[] {"TLSv1.3"});
+            Thread.ofVirtual().start(() -> closeAfterEachHandshake(listener));
+
+            assertThat(HandshakeProbe.as(client).probe(HOST, listener.getLocalPort(), DEADLINE))
+                    .isInstanceOfSatisfying(
+                            HandshakeResult.Broken.class,
+                            broken -> assertThat(broken.reason()).contains("closed"));
+        }
+    }
+
+    private static void closeAfterEachHandshake(SSLServerSocket listener) {
+        while (!listener.isClosed()) {
+            try (var connection = (SSLSocket) listener.accept()) {
+                connection.startHandshake();
+            } catch (IOException _) {
+                // The probe tries TLS 1.2 first.
+            }
         }
     }
 

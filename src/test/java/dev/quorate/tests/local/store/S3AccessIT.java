@@ -3,6 +3,9 @@ package dev.quorate.tests.local.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
+
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -14,6 +17,10 @@ import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.S3Keys;
 import dev.quorate.backup.store.StoreProcess;
 import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.certs.AlternativeName;
+import dev.quorate.certs.CertificateAuthority;
+import dev.quorate.certs.CertificateRequest;
+import dev.quorate.certs.Tls;
 import dev.quorate.manager.spec.value.S3Address;
 import dev.quorate.manager.spec.value.S3Options;
 import dev.quorate.tests.support.FaultyProxy;
@@ -28,11 +35,15 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 
@@ -135,7 +146,11 @@ class S3AccessIT {
 
         try (var output = process.inputReader()) {
             assertThat(StoreProcess.line(output, "REFUSED").orElse("no refusal"))
-                    .contains("STORE_LOGIN_FAILED", "no credentials found for S3 at");
+                    .contains(
+                            "STORE_LOGIN_FAILED",
+                            "no credentials found for S3 at",
+                            "Instance role: ",
+                            "disabled");
         } finally {
             process.destroyForcibly().waitFor();
         }
@@ -182,6 +197,39 @@ class S3AccessIT {
         try (var store = open(tls.endpoint("localhost"), Optional.of(certificate.pemFile()))) {
             assertFails(() -> store.list(""), ErrorCode.STORE_TLS_FAILED, "localhost");
         }
+    }
+
+    @Test
+    void doesNotBlameTheCaForAnExpiredCertificate() throws Exception {
+        var past = Instant.now().minus(Duration.ofDays(9));
+        var ca = CertificateAuthority.create("owner", "store-ca", Duration.ofDays(99), past);
+        var names = List.of(AlternativeName.parse("127.0.0.1"));
+        var expired = ca.issue(new CertificateRequest("store", names, Duration.ofDays(1)), past);
+        Path caFile = pem("ca.crt", "CERTIFICATE", ca.certificate().getEncoded());
+        var context =
+                Tls.serverContext(
+                        pem("expired.crt", "CERTIFICATE", expired.certificate().getEncoded()),
+                        pem("expired.key", "PRIVATE KEY", expired.key().getEncoded()));
+        var https =
+                HttpsServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
+        https.setHttpsConfigurator(new HttpsConfigurator(context));
+        https.start();
+        var endpoint = URI.create("https://127.0.0.1:" + https.getAddress().getPort());
+
+        try (var store = open(endpoint, Optional.of(caFile))) {
+            assertThatThrownBy(() -> store.list(""))
+                    .hasMessageContainingAll("validity check failed", "NotAfter")
+                    .hasMessageNotContaining("trusted CA");
+        } finally {
+            https.stop(0);
+        }
+    }
+
+    private Path pem(String file, String label, byte[] der) throws IOException {
+        String body = Base64.getMimeEncoder().encodeToString(der);
+        return Files.writeString(
+                directory.resolve(file),
+                "-----BEGIN %s-----\n%s\n-----END %s-----\n".formatted(label, body, label));
     }
 
     @Test

@@ -83,7 +83,7 @@ final class S3Failures {
         if (credentials.isEmpty()) {
             return denied(
                     ErrorCode.STORE_LOGIN_FAILED,
-                    "no credentials found for %s".formatted(server()),
+                    "no credentials found for %s (%s)".formatted(server(), roleFailures(e)),
                     Remedy.check(
                             "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or set AWS_PROFILE"),
                     e);
@@ -103,11 +103,29 @@ final class S3Failures {
                                 ErrorCode.STORE_LOGIN_FAILED,
                                 "cannot get credentials from %s: %s"
                                         .formatted(credentials.get(), reason),
-                                reason.contains("PKIX")
+                                isUnknownCa(reason)
                                         ? Remedy.check(
                                                 "add the CA of STS to " + settings.caOrigin())
                                         : Remedy.check("check " + credentials.get()),
                                 e));
+    }
+
+    /// Returns why the container's and the instance's role gave no credentials. The SDK lists the
+    /// failure of each source, and the sources before these two are not configured.
+    private static String roleFailures(RuntimeException e) {
+        return truncate(
+                String.valueOf(e.getMessage())
+                        .replaceFirst(
+                                "(?s).*ContainerCredentialsProvider\\(\\): (.*)]",
+                                "container role: $1")
+                        .replace(", InstanceProfileCredentialsProvider(): ", " Instance role: "));
+    }
+
+    /// Returns whether the JDK has found no CA for a certificate. Its other PKIX errors, such as an
+    /// expired certificate, have nothing to do with the CA file.
+    private static boolean isUnknownCa(String message) {
+        return message.contains("unable to find valid certification path")
+                || message.contains("does not chain with any of the trust anchors");
     }
 
     /// Returns an error if the request failed at the proxy. With a proxy, only the proxy is
@@ -196,13 +214,13 @@ final class S3Failures {
                             e);
             case "InvalidObjectState" -> cold(e, operation, key);
             case "RequestTimeTooSkewed", "RequestExpired", "RequestInTheFuture" -> skewed(e);
-            case "PermanentRedirect",
-                    "AuthorizationHeaderMalformed",
-                    "IllegalLocationConstraintException",
-                    "InvalidRegion",
-                    "TemporaryRedirect",
-                    "Redirect" ->
+            case "PermanentRedirect", "IllegalLocationConstraintException", "InvalidRegion" ->
                     wrongRegion(e);
+            // A malformed access key has this code too.
+            case "AuthorizationHeaderMalformed" ->
+                    EXPECTED_REGION.matcher(serverMessage(e)).find()
+                            ? wrongRegion(e)
+                            : refused(e, operation, key);
             case "QuotaExceeded",
                     "InsufficientCapacity",
                     "XMinioStorageFull",
@@ -220,7 +238,7 @@ final class S3Failures {
     private OperatorException byStatus(AwsServiceException e, S3Operation operation, String key) {
         var status = e.statusCode();
         if (status == 301 || status == 307 || status == 308) {
-            return wrongRegion(e);
+            return header(e, "x-amz-bucket-region").isPresent() ? wrongRegion(e) : redirected(e);
         }
 
         if (status == 429 || (status >= 500 && status != 501)) {
@@ -231,11 +249,12 @@ final class S3Failures {
                                     || operation == S3Operation.GET_VERSION);
             return failure(
                     oneObject ? ErrorCode.STORE_FAILED : ErrorCode.STORE_UNREACHABLE,
-                    "%s returned %s after %s"
+                    "%s returned %s after %s%s"
                             .formatted(
                                     server(),
                                     statusLine(e),
-                                    Text.count(Math.max(1, e.numAttempts()), "attempt")),
+                                    Text.count(Math.max(1, e.numAttempts()), "attempt"),
+                                    messageSuffix(e)),
                     operation.writes() ? PERHAPS_WRITTEN : NOTHING_WRITTEN,
                     Remedy.check(
                             "wait and run the command again; if the error persists, contact the"
@@ -360,6 +379,22 @@ final class S3Failures {
                 e);
     }
 
+    private OperatorException redirected(AwsServiceException e) {
+        // The query may have a signature.
+        String target =
+                header(e, "Location")
+                        .map(url -> " to " + truncate(url.replaceFirst("\\?.*", "")))
+                        .orElse("");
+        return denied(
+                ErrorCode.STORE_MISSING,
+                "%s redirected the request%s: %s%s"
+                        .formatted(server(), target, statusLine(e), messageSuffix(e)),
+                Remedy.check(
+                        "check %s and %s; Quorate does not follow redirects"
+                                .formatted(settings.endpointOrigin(), settings.regionOrigin())),
+                e);
+    }
+
     private OperatorException timedOut(Throwable e, S3Operation operation) {
         return failure(
                 ErrorCode.STORE_UNREACHABLE,
@@ -439,10 +474,11 @@ final class S3Failures {
 
     private OperatorException tls(SSLException tls, SdkException e) {
         var message = String.valueOf(tls.getMessage());
-        if (message.contains("PKIX") || message.contains("unable to find valid certification")) {
+        if (isUnknownCa(message)) {
             return denied(
                     ErrorCode.STORE_TLS_FAILED,
-                    "the certificate of %s is not signed by a trusted CA".formatted(server()),
+                    "the certificate of %s is not signed by a trusted CA: %s"
+                            .formatted(server(), shortened(e)),
                     Remedy.check(
                             "set %s to a PEM file with the server's CA"
                                     .formatted(settings.caOrigin())),
@@ -468,7 +504,7 @@ final class S3Failures {
         }
         return denied(
                 ErrorCode.STORE_TLS_FAILED,
-                "TLS handshake with %s failed: %s".formatted(server(), truncate(message)),
+                "TLS handshake with %s failed: %s".formatted(server(), withRootCause(message, e)),
                 Remedy.check(
                         "check %s and the server's certificate"
                                 .formatted(settings.endpointOrigin())),
@@ -539,6 +575,13 @@ final class S3Failures {
     private static String messageSuffix(AwsServiceException e) {
         var message = truncate(serverMessage(e));
         return message.isEmpty() ? "" : " (%s)".formatted(message);
+    }
+
+    /// Adds the root cause, which has details such as the date of an expiry.
+    private static String withRootCause(String message, SdkException e) {
+        String text = truncate(ErrorText.plain(message));
+        String root = shortened(e);
+        return text.contains(root) ? text : "%s (%s)".formatted(text, root);
     }
 
     private static String shortened(SdkException e) {

@@ -38,6 +38,9 @@ class S3RefusalTest {
                 "400 | KMS.DisabledException | '' | STORE_FAILED | key is enabled",
                 "400 | InvalidStorageClass | '' | STORE_FAILED | --s3-storage-class",
                 "400 | AuthorizationHeaderMalformed | expecting 'GRA' | STORE_MISSING | to GRA",
+                "400 | AuthorizationHeaderMalformed | the Credential is mal-formed | STORE_FAILED |"
+                        + " S3-compatible",
+                "308 | Moved | '' | STORE_MISSING | does not follow redirects",
                 "413 | '' | '' | STORE_FAILED | size limit"
             })
     void adviceFollowsFromTheAnswer(

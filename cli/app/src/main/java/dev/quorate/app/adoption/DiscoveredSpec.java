@@ -111,7 +111,8 @@ final class DiscoveredSpec {
         var found = configured.flatMap(hostPath);
         if (configured.isPresent() && found.isEmpty()) {
             notes.add(
-                    "etcd's --%s %s does not exist on this host".formatted(name, configured.get()));
+                    "etcd's --%s %s is missing or inaccessible on this host"
+                            .formatted(name, configured.get()));
         }
         return found;
     }

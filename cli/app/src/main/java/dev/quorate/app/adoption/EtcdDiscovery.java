@@ -3,9 +3,11 @@ package dev.quorate.app.adoption;
 import static dev.quorate.app.adoption.AdoptionErrors.badInput;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.ErrorText;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.ShellText;
+import dev.quorate.Text;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.NodeLayout;
@@ -25,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Finds the endpoint and credentials of the etcd on one machine: from the running process, or else
@@ -77,7 +78,7 @@ public final class EtcdDiscovery {
         var found = new ArrayList<Found>();
         var notes = new ArrayList<String>();
         var unreadable = new ArrayList<OperatorException>();
-        for (var process : RunningEtcd.list(files, root)) {
+        for (var process : processes(notes)) {
             try {
                 if (process.isManaged()) {
                     continue;
@@ -123,6 +124,16 @@ public final class EtcdDiscovery {
                                         .formatted(other.source(), flags(other.spec()))));
         return new Found(
                 chosen.spec(), chosen.source(), notes, chosen.member(), chosen.advertised());
+    }
+
+    /// Lists the etcd processes, or adds a note that says why it cannot.
+    private List<RunningEtcd> processes(List<String> notes) {
+        try {
+            return RunningEtcd.list(files, root);
+        } catch (IOException e) {
+            notes.add("cannot list the processes: " + Text.printable(ErrorText.of(e)));
+            return List.of();
+        }
     }
 
     /// Returns the k3s or RKE2 server whose data or snapshots include one of the paths. It need not
@@ -234,8 +245,17 @@ public final class EtcdDiscovery {
                     Stream.of("name", "advertise-client-urls")
                             .forEach(name ->
                                     written.get(name).ifPresent(value -> values.put(name, value)));
-                } catch (IOException _) {
-                    // Only discovery over SSH needs these values, and reports their absence.
+                } catch (IOException e) {
+                    // Only discovery over SSH needs these values.
+                    if (files instanceof SshFiles) {
+                        throw badInput(
+                                ErrorCode.DISCOVERY_FAILED,
+                                "cannot read etcd's settings on %s: %s"
+                                        .formatted(machine, ErrorText.of(e)),
+                                Remedy.check(
+                                        "run the command on %s, with --discover instead of --ssh"
+                                                .formatted(machine)));
+                    }
                 }
                 return fromFiles(
                         new ServerSettings(values), installation, server, _ -> rancher.layout());
@@ -272,13 +292,24 @@ public final class EtcdDiscovery {
                 }
             }
         }
-        throw badInput(
+        throw nothingFound(ignored);
+    }
+
+    /// @param obstacles why processes were ignored, or could not be listed
+    private OperatorException nothingFound(List<String> obstacles) {
+        String problem = "found no etcd to adopt on %s: ".formatted(machine);
+        String noFiles = "no files of kubeadm, Kubespray, k3s, RKE2 or Debian's package";
+        if (!obstacles.isEmpty()) {
+            return badInput(
+                    ErrorCode.DISCOVERY_FAILED,
+                    problem + String.join("; ", obstacles) + "; " + noFiles,
+                    Remedy.check(
+                            "name the cluster with --endpoints instead, and for TLS also pass"
+                                    + " --cacert, --cert and --key"));
+        }
+        return badInput(
                 ErrorCode.DISCOVERY_FAILED,
-                "found no etcd to adopt on "
-                        + machine
-                        + ": no process, and no files of kubeadm,"
-                        + " Kubespray, k3s, RKE2 or Debian's package"
-                        + ignored.stream().map(note -> "; " + note).collect(Collectors.joining()),
+                problem + "no process, and " + noFiles,
                 files instanceof SshFiles
                         ? Remedy.check("list only etcd's nodes in --ssh")
                         : Remedy.check(

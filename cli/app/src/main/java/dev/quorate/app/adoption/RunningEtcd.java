@@ -26,13 +26,13 @@ record RunningEtcd(MachineFiles files, Path root, long pid, List<String> command
     private static final Pattern UID = Pattern.compile("(?m)^Uid:\\s+(\\d+)");
 
     /// Lists the etcd servers, in the order of their pids.
-    static List<RunningEtcd> list(MachineFiles files, Path root) {
+    static List<RunningEtcd> list(MachineFiles files, Path root) throws IOException {
         try {
             return files.processes(root.resolve("proc")).stream()
                     .flatMap(entry -> read(files, root, entry).stream())
                     .sorted(Comparator.comparingLong(RunningEtcd::pid))
                     .toList();
-        } catch (IOException e) {
+        } catch (NoSuchFileException e) {
             // This system has no /proc. The known locations may still help.
             return List.of();
         }

@@ -48,9 +48,13 @@ record SshFiles(SshConnection connection) implements MachineFiles {
     }
 
     @Override
-    public List<Path> processes(Path proc) {
-        return run("grep -lszE '^(.*/)?etcd$' \"$1\"/[0-9]*/cmdline", proc)
-                .out()
+    public List<Path> processes(Path proc) throws IOException {
+        var result = run("grep -lszE '^(.*/)?etcd$' \"$1\"/[0-9]*/cmdline", proc);
+        // grep also exits with 2 if a process has ended, but -s hides that message.
+        if (result.exitCode() > 1 && !result.err().isBlank()) {
+            throw new IOException(result.err().strip().lines().findFirst().orElseThrow());
+        }
+        return result.out()
                 .lines()
                 .map(file -> Path.of(file.replaceFirst("/cmdline$", "")))
                 .toList();

@@ -229,8 +229,12 @@ final class TlsDiagnosis {
                                 client.get().getIssuerX500Principal(),
                                 reason),
                 Remedy.check(
-                        "use a certificate for client authentication from the CA in etcd's"
-                                + " --trusted-ca-file"));
+                                "find the reason in etcd's log, in a line with \"rejected"
+                                        + " connection\"")
+                        .then(
+                                Remedy.check(
+                                        "use a certificate for client authentication that etcd's"
+                                                + " --trusted-ca-file and other TLS flags allow")));
     }
 
     private void requireValid(String subject, X509Certificate certificate) {

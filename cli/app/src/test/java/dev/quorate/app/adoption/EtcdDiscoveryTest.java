@@ -54,6 +54,16 @@ class EtcdDiscoveryTest {
     }
 
     @Test
+    void doesNotSayThatNoProcessRunsIfItCannotListThem() throws Exception {
+        write("/proc", "");
+
+        assertThatThrownBy(this::discover)
+                .hasMessageContainingAll(
+                        "cannot list the processes", root.resolve("proc").toString())
+                .hasMessageNotContaining("no process");
+    }
+
+    @Test
     void findsKubeadmByManifestAndByProcess() throws Exception {
         var command = installKubeadm();
         assertFinds(

@@ -150,7 +150,7 @@ public record HostKey(
         try {
             result = run(command);
         } catch (IOException missing) {
-            throw connection.failures().noClient(missing);
+            throw connection.failures().notLaunched(missing);
         }
         if (!result.succeeded()) {
             throw new IOException("cannot read the SSH configuration: " + result.lastLine());

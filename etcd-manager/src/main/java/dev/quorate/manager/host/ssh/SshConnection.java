@@ -205,8 +205,8 @@ public final class SshConnection {
             }
             outputFile.ifPresent(file -> builder.redirectOutput(file.toFile()));
             process = builder.start();
-        } catch (IOException missing) {
-            throw failures.noClient(missing);
+        } catch (IOException e) {
+            throw failures.notLaunched(e);
         }
         try (var _ = Waiting.on(local ? "a script on this machine" : "SSH to " + target.host())) {
             Thread.ofPlatform()
@@ -233,7 +233,7 @@ public final class SshConnection {
                 throw ended ? failures.notStarted(log) : failures.notStartedInTime(log);
             }
             if (!ended || process.exitValue() == SSH_FAILED) {
-                throw ended ? failures.lost() : failures.timedOut();
+                throw ended ? failures.lost(afterStart(log).orElse("")) : failures.timedOut();
             }
             return new Result(
                     process.exitValue(),

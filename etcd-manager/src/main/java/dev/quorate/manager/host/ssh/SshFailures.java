@@ -28,6 +28,17 @@ record SshFailures(SshTarget target, boolean local, String host, Remedy trust, P
     /// A dead machine alternates between these, which must not look like a new problem.
     private static final String NO_ANSWER = "connection timed out or no route to host";
 
+    private static final String NO_ANSWER_BEHIND_JUMP_HOST =
+            "no answer through the jump host: the connection timed out or was closed";
+
+    /// What ssh prints for any failure of a proxy, whatever the cause.
+    private static final Pattern PROXY_ENDED =
+            Pattern.compile(
+                    "UNKNOWN port 65535|_exchange_identification|banner exchange|stdio forwarding"
+                            + " failed");
+
+    private static final String UNVERIFIED = "Host key verification failed";
+
     private static final Pattern CONNECT =
             Pattern.compile("(?m)^ssh: connect to host \\S+ port \\d+: (.*)");
     private static final Pattern SILENT =
@@ -56,7 +67,7 @@ record SshFailures(SshTarget target, boolean local, String host, Remedy trust, P
         if (local || (log.contains(SshConnection.LOGGED_IN) && reason.contains("sudo"))) {
             return sudoFailed(reason, "correct the problem that sudo reports");
         }
-        if (log.contains("Host key verification failed")) {
+        if (log.contains(UNVERIFIED)) {
             return hostKey(log);
         }
         if (reason.contains("Permission denied (") || reason.contains("authentication failures")) {
@@ -68,7 +79,10 @@ record SshFailures(SshTarget target, boolean local, String host, Remedy trust, P
                             .comment("must work without a prompt; check the SSH user and key"));
         }
         if (isSilentBehindJumpHost(log)) {
-            return silent("no answer through the jump host");
+            Optional<String> ofProxy = proxyError(log);
+            return ofProxy.isPresent()
+                    ? unexplained(ofProxy.get())
+                    : silent(NO_ANSWER_BEHIND_JUMP_HOST);
         }
         var connect = CONNECT.matcher(log);
         if (connect.find()) {
@@ -117,7 +131,7 @@ record SshFailures(SshTarget target, boolean local, String host, Remedy trust, P
     /// @param log the standard error of an ssh that had not started the script at the deadline
     IOException notStartedInTime(String log) {
         if (isSilentBehindJumpHost(log)) {
-            return silent("no answer through the jump host");
+            return silent(NO_ANSWER_BEHIND_JUMP_HOST);
         }
         var shared = log.contains("Trying existing master") && !log.contains("ontrol socket ");
         var waiting = shared || log.contains("Connecting to ");
@@ -133,20 +147,44 @@ record SshFailures(SshTarget target, boolean local, String host, Remedy trust, P
         return log.contains("Executing proxy") && !NOT_SILENT.matcher(log).find();
     }
 
+    /// Returns the proxy's own error, if the log has one that is not about a silent machine.
+    private static Optional<String> proxyError(String log) {
+        return messages(log.lines().dropWhile(line -> !line.contains("Executing proxy"))).stream()
+                .filter(line -> !PROXY_ENDED.matcher(line).find())
+                .filter(line -> !SILENT.matcher(line.toLowerCase(Locale.ROOT)).find())
+                .reduce((_, later) -> later);
+    }
+
+    /// Reports ssh's own words, for a failure whose cause is not known.
+    private SshException unexplained(String reason) {
+        return failure(ErrorCode.SSH_FAILED, reason, Remedy.shell("%s true".formatted(login())));
+    }
+
     SshException timedOut() {
         return unfinished(ErrorCode.SSH_TIMEOUT, "the command did not finish in time");
     }
 
-    SshException lost() {
+    /// @param log the standard error since the script started
+    SshException lost(String log) {
+        List<String> messages = messages(log.lines());
+        if (!messages.isEmpty()) {
+            return unfinished(
+                    ErrorCode.SSH_FAILED, "the command was aborted: " + messages.getLast());
+        }
         return unfinished(
                 ErrorCode.SSH_FAILED,
                 local ? "the command was aborted" : "the connection was lost");
     }
 
-    SshException noClient(IOException cause) {
+    SshException notLaunched(IOException cause) {
+        String reason = String.valueOf(cause.getMessage());
+        // The JDK has ENOENT only in the text.
+        if (!Pattern.compile("error(=|: )2\\b").matcher(reason).find()) {
+            return unexplained(reason);
+        }
         return failure(
                 ErrorCode.TOOL_MISSING,
-                String.valueOf(cause.getMessage()),
+                reason,
                 Remedy.check("install the OpenSSH client (openssh-client)"));
     }
 
@@ -167,22 +205,24 @@ record SshFailures(SshTarget target, boolean local, String host, Remedy trust, P
         var fingerprint = offered.find() ? offered.group(1) : "unknown";
 
         var recorded = RECORDED.matcher(log);
-        return recorded.find()
-                ? failure(
-                        ErrorCode.SSH_HOST_KEY_CHANGED,
-                        "the host key has changed from %s (%s:%s) to %s"
-                                .formatted(
-                                        fingerprint(
-                                                recorded.group(1),
-                                                Integer.parseInt(recorded.group(2))),
-                                        recorded.group(1),
-                                        recorded.group(2),
-                                        fingerprint),
-                        ChangedHostKeys.remedy(trust, List.of(host)))
-                : failure(
-                        ErrorCode.SSH_HOST_KEY_UNKNOWN,
-                        "the host key %s is not trusted".formatted(fingerprint),
-                        trust);
+        if (recorded.find()) {
+            String file = recorded.group(1);
+            int line = Integer.parseInt(recorded.group(2));
+            return failure(
+                    ErrorCode.SSH_HOST_KEY_CHANGED,
+                    "the host key has changed from %s (%s:%d) to %s"
+                            .formatted(fingerprint(file, line), file, line, fingerprint),
+                    ChangedHostKeys.remedy(trust, List.of(host)));
+        }
+        if (log.contains("host key is known for")) {
+            return failure(
+                    ErrorCode.SSH_HOST_KEY_UNKNOWN,
+                    "the host key %s is not trusted".formatted(fingerprint),
+                    trust);
+        }
+        // The line before the verdict has the reason, such as a revoked key.
+        List<String> before = messages(log.lines().takeWhile(line -> !line.contains(UNVERIFIED)));
+        return unexplained(before.isEmpty() ? UNVERIFIED : UNVERIFIED + ": " + before.getLast());
     }
 
     private static String fingerprint(String file, int line) {
@@ -238,7 +278,7 @@ record SshFailures(SshTarget target, boolean local, String host, Remedy trust, P
 
     private static String lastLine(String log) {
         List<String> messages = messages(log.lines());
-        return messages.isEmpty() ? "the connection was closed" : messages.getLast();
+        return messages.isEmpty() ? "the command exited without a message" : messages.getLast();
     }
 
     private static List<String> messages(Stream<String> log) {

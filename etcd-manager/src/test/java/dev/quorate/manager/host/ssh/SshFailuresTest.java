@@ -1,6 +1,7 @@
 package dev.quorate.manager.host.ssh;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchIOException;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
@@ -11,12 +12,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.io.IOException;
+import java.net.ConnectException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
 class SshFailuresTest {
     private static OperatorException failure(boolean local, String log) {
+        return ((SshException) failures(local).notStarted(log)).error();
+    }
+
+    private static SshFailures failures(boolean local) {
         var target =
                 new SshTarget(
                         "h1",
@@ -24,10 +31,59 @@ class SshFailuresTest {
                         Optional.of("ops"),
                         Optional.empty(),
                         Optional.empty());
-        return ((SshException)
-                        new SshFailures(target, local, "h1", Remedy.RETRY, Path.of("/known"))
-                                .notStarted(log))
-                .error();
+        return new SshFailures(target, local, "h1", Remedy.RETRY, Path.of("/known"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "No ED25519 host key is known for h1 and you have requested strict checking. |"
+                        + " SSH_HOST_KEY_UNKNOWN | is not trusted",
+                "ED25519 host key for h1 was revoked and you have requested strict checking. |"
+                        + " SSH_FAILED | was revoked"
+            })
+    void callsAHostKeyUnknownOnlyIfSshDoes(String line, ErrorCode code, String text) {
+        OperatorException error = failure(false, line + "\nHost key verification failed.");
+
+        assertThat(error.code()).isEqualTo(code);
+        assertThat(error.problem()).contains(text);
+    }
+
+    @Test
+    void doesNotCallAMachineSilentIfTheProxyReportsAnotherError() {
+        String log =
+                "debug1: Executing proxy command: exec ssh -W h1:22 jump\n%s\n"
+                        + "kex_exchange_identification: Connection closed by remote host\n"
+                        + "Connection closed by UNKNOWN port 65535\n";
+
+        assertThat(
+                        failure(false, log.replace("%s", "ssh: Could not resolve hostname jump"))
+                                .problem())
+                .endsWith("Could not resolve hostname jump");
+        for (String silence :
+                List.of("", "channel 0: open failed: connect failed: No route to host")) {
+            assertThat(failures(false).notStarted(log.replace("%s", silence)))
+                    .isInstanceOf(ConnectException.class);
+        }
+    }
+
+    @Test
+    void suggestsInstallingSshOnlyIfItIsMissing() {
+        IOException missing = catchIOException(() -> new ProcessBuilder("/no/ssh").start());
+        IOException denied = catchIOException(() -> new ProcessBuilder("/").start());
+
+        assertThat(failures(false).notLaunched(missing).error().code())
+                .isEqualTo(ErrorCode.TOOL_MISSING);
+        OperatorException error = failures(false).notLaunched(denied).error();
+        assertThat(error.problem()).contains("Permission denied");
+        assertThat(error.remedy().text()).doesNotContain("install");
+    }
+
+    @Test
+    void quotesWhySshAbortedACommand() {
+        assertThat(failures(false).lost("Corrupted MAC on input.\ndebug1: Exit status -1"))
+                .hasMessageEndingWith("Corrupted MAC on input");
     }
 
     @ParameterizedTest
