@@ -83,9 +83,9 @@ public final class EtcdDiscovery {
                 if (process.isManaged()) {
                     continue;
                 }
-                if (!process.hasTrustedOwner()) {
+                if (!process.isTrusted()) {
                     notes.add(
-                            "ignored etcd process %d, which belongs to another user's login account"
+                            "ignored etcd process %d, which belongs to another user's login account, and which systemd does not report as the main process of a unit"
                                     .formatted(process.pid()));
                 } else if (process.sharesNetwork()) {
                     found.add(fromProcess(process));

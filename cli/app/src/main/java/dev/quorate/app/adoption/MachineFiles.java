@@ -1,15 +1,19 @@
 package dev.quorate.app.adoption;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.manager.release.ExternalCommand;
 import dev.quorate.restore.external.ServerSettings;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 
 /// The read access to a machine that discovery needs.
 interface MachineFiles {
@@ -39,6 +43,11 @@ interface MachineFiles {
     /// Returns the directories in `proc` that may belong to an etcd process.
     List<Path> processes(Path proc) throws IOException;
 
+    /// Asks the system's systemd for the main process of a unit.
+    ///
+    /// @return `MainPID=PID`, or an empty string if systemd does not answer
+    String mainPid(String unit) throws IOException;
+
     /// Like [Files#exists], returns false for a path that cannot be checked.
     default boolean isVisible(Path path) {
         try {
@@ -50,6 +59,35 @@ interface MachineFiles {
 
     /// The files of this machine, with the permissions of this process.
     final class Local implements MachineFiles {
+        private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+        private final String systemctl;
+
+        Local() {
+            this("systemctl");
+        }
+
+        /// @param systemctl the program that asks systemd
+        Local(String systemctl) {
+            this.systemctl = systemctl;
+        }
+
+        @Override
+        public String mainPid(String unit) throws IOException {
+            var command = List.of(systemctl, "show", "-p", "MainPID", "--", unit);
+            try {
+                ExternalCommand.Result result =
+                        new ExternalCommand(command, Path.of("/"), Map.of()).run(TIMEOUT);
+                return result.succeeded() ? result.lastLine() : "";
+            } catch (IOException _) {
+                // This machine has no systemd.
+                return "";
+            } catch (InterruptedException _) {
+                Thread.currentThread().interrupt();
+                throw new InterruptedIOException();
+            }
+        }
+
         @Override
         public List<Path> list(Path directory) throws IOException {
             if (!Files.isDirectory(directory)) {

@@ -71,11 +71,18 @@ record RunningEtcd(MachineFiles files, Path root, long pid, List<String> command
                 .isPresent();
     }
 
-    /// Returns whether root, a system account or the current user runs this process. Any user can
-    /// start a process named `etcd`.
-    boolean hasTrustedOwner() throws IOException {
+    /// Returns whether this process belongs to root, a system account or the current user, or is
+    /// the main process of a system service. Any user can start a process named `etcd`.
+    boolean isTrusted() throws IOException {
         var uid = uid(proc("status"));
-        return uid < FIRST_LOGIN_UID || uid == uid(Path.of("/proc/self/status"));
+        return uid < FIRST_LOGIN_UID || uid == uid(Path.of("/proc/self/status")) || isMainPid();
+    }
+
+    /// The control group only tells which unit to ask about. Like the parent and the environment,
+    /// it is no evidence, because root also starts users' cron jobs and tenants' pods.
+    private boolean isMainPid() throws IOException {
+        Optional<String> unit = controlGroup();
+        return unit.isPresent() && files.mainPid(unit.get()).equals("MainPID=" + pid);
     }
 
     /// Reads the real user ID. The owner of `/proc/PID` can be root for any process.
@@ -87,8 +94,7 @@ record RunningEtcd(MachineFiles files, Path root, long pid, List<String> command
     /// Returns the systemd service whose main process this is. A process that was started by hand
     /// can be in the control group of any service.
     Optional<String> unit() throws IOException {
-        if (!files.isVisible(proc("cgroup"))
-                || !files.read(proc("status")).matches("(?s).*\\nPPid:\\s+1\\n.*")
+        if (!files.read(proc("status")).matches("(?s).*\\nPPid:\\s+1\\n.*")
                 || strings(files.read(proc("environ"))).stream()
                         .anyMatch(variable ->
                                 variable.matches("SYSTEMD_EXEC_PID=(?!%d$).*".formatted(pid)))) {
@@ -114,6 +120,9 @@ record RunningEtcd(MachineFiles files, Path root, long pid, List<String> command
     }
 
     private Optional<String> controlGroup() throws IOException {
+        if (!files.isVisible(proc("cgroup"))) {
+            return Optional.empty();
+        }
         return UNIT.matcher(files.read(proc("cgroup")))
                 .results()
                 .map(found -> found.group(1))

@@ -60,6 +60,11 @@ record SshFiles(SshConnection connection) implements MachineFiles {
                 .toList();
     }
 
+    @Override
+    public String mainPid(String unit) {
+        return run("systemctl show -p MainPID -- \"$1\"", List.of(unit)).out().strip();
+    }
+
     private String output(String script, Path path) throws IOException {
         var result = run(script, path);
         if (result.exitCode() != 0) {
@@ -71,8 +76,12 @@ record SshFiles(SshConnection connection) implements MachineFiles {
     }
 
     private SshConnection.Result run(String script, Path... paths) {
+        return run(script, Stream.of(paths).map(Path::toString).toList());
+    }
+
+    private SshConnection.Result run(String script, List<String> arguments) {
         try {
-            return connection.run(script, Stream.of(paths).map(Path::toString).toList(), TIMEOUT);
+            return connection.run(script, arguments, TIMEOUT);
         } catch (IOException e) {
             throw Errors.toOperatorException(e).withUnchanged(AdoptionErrors.UNCHANGED);
         } catch (InterruptedException e) {

@@ -64,6 +64,39 @@ class EtcdDiscoveryTest {
     }
 
     @Test
+    void trustsALoginAccountsProcessOnlyIfSystemdReportsItAsAUnitsMainProcess() throws Exception {
+        process(812, "SYSTEMD_EXEC_PID=812", "/opt/etcd --name a");
+        write("/proc/812/status", "Name:\tetcd\nPPid:\t1\nUid:\t54321\t0\t0\t0\n");
+        Path systemctl =
+                write(
+                        "/bin/systemctl",
+                        """
+                        #!/bin/sh
+                        case $* in *' etcd.service') echo MainPID=812 ;; *) echo MainPID=81 ;; esac
+                        """);
+        assertThat(systemctl.toFile().setExecutable(true)).isTrue();
+        var discovery =
+                new EtcdDiscovery(
+                        root, new MachineFiles.Local(systemctl.toString()), "this machine");
+
+        for (String group :
+                List.of(
+                        "system.slice/cron.service",
+                        "user.slice/user-54321.slice/user@54321.service/app.slice/etcd.service",
+                        "kubepods.slice/cri-containerd-1.scope")) {
+            write("/proc/812/cgroup", "0::/" + group + "\n");
+            assertThatThrownBy(discovery::discover)
+                    .hasMessageContaining("ignored etcd process 812");
+        }
+
+        write("/proc/812/cgroup", "0::/system.slice/etcd.service\n");
+        assertThat(discovery.discover().spec().unit()).contains("etcd.service");
+
+        Files.delete(systemctl);
+        assertThatThrownBy(discovery::discover).hasMessageContaining("ignored etcd process 812");
+    }
+
+    @Test
     void findsKubeadmByManifestAndByProcess() throws Exception {
         var command = installKubeadm();
         assertFinds(
