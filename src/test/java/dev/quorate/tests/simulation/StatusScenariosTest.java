@@ -9,11 +9,14 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.ReconcileStatus;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.support.Directories;
@@ -503,6 +506,29 @@ class StatusScenariosTest {
 
             assertThat(RemedyJson.text(story.expect("degraded", "MembersMissing").path("next")))
                     .contains("cluster scale 3");
+        });
+    }
+
+    @Test
+    void daemonDoesNotRestartARemovedMemberWithoutQuorum() throws IOException {
+        Story.play(story -> {
+            story.deployment.site.removeMember(3);
+            story.deployment.pass(2);
+            story.deployment.site.wipe(2, false);
+            story.deployment.manager.startDaemon();
+            story.deployment.pass(90);
+
+            Journal journal =
+                    ManagerState.open(story.deployment.home()).clusterDirectory("prod").journal();
+            assertThat(journal.operations())
+                    .filteredOn(operation -> operation.intent() instanceof Intent.Repair)
+                    .flatMap(Journal.Operation::entries)
+                    .noneMatch(entry -> entry.step().orElse(null) instanceof PlanStep.StartMember);
+            assertThat(story.run("cluster history -o json").out())
+                    .contains("prod-3 is not restarted");
+            assertThat(story.run("cluster status").err())
+                    .containsSubsequence("dr recover-quorum", "member start prod-3", "was removed");
+            assertThat(story.run("member start prod-3 --dry-run").err()).contains("Start prod-3");
         });
     }
 

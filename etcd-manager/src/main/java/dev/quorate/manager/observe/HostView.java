@@ -124,20 +124,26 @@ public record HostView(
     ///
     /// @param corrupt whether the data is corrupt, so that a restart cannot help
     /// @param beforeData whether the process exited before it could write any data
+    /// @param removed whether etcd has reported that the member was removed from the cluster
     /// @param text the cause and the evidence, on one line
     /// @param sshRemedy present if the host answered, but the SSH login failed
     public record ExitCause(
             boolean corrupt,
             boolean beforeData,
             boolean diskFull,
+            boolean removed,
             String text,
             Optional<Remedy> sshRemedy) {
         public ExitCause(boolean corrupt, boolean beforeData, String text) {
-            this(corrupt, beforeData, false, text, Optional.empty());
+            this(corrupt, beforeData, false, false, text, Optional.empty());
         }
 
         public static ExitCause ofFullDisk(String text) {
-            return new ExitCause(false, false, true, text, Optional.empty());
+            return new ExitCause(false, false, true, false, text, Optional.empty());
+        }
+
+        public static ExitCause ofRemoval(String text) {
+            return new ExitCause(false, false, false, true, text, Optional.empty());
         }
     }
 
@@ -150,6 +156,11 @@ public record HostView(
     /// preallocates 64 MB (`server/storage/wal/wal.go`, SegmentSizeBytes).
     public boolean diskFull() {
         return diagnostics.freeBytes().orElse(Long.MAX_VALUE) < 64L << 20;
+    }
+
+    /// Returns whether the member's own exit message says that it was removed from the cluster.
+    public boolean exitedAsRemoved() {
+        return exitCause.filter(ExitCause::removed).isPresent();
     }
 
     public HostView withExitCause(ExitCause cause) {

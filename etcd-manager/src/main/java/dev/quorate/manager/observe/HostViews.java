@@ -142,7 +142,8 @@ public final class HostViews {
             case PORT_TAKEN, TLS_FILES, CONFIG ->
                     Optional.of(new ExitCause(false, true, text(failure)));
             case DISK_FULL -> Optional.of(ExitCause.ofFullDisk(text(failure)));
-            case REMOVED, PERMISSION, CLUSTER_MISMATCH, PEERS_UNREACHABLE, REFUSED, UNKNOWN ->
+            case REMOVED -> Optional.of(ExitCause.ofRemoval(text(failure)));
+            case PERMISSION, CLUSTER_MISMATCH, PEERS_UNREACHABLE, REFUSED, UNKNOWN ->
                     Optional.of(new ExitCause(false, false, text(failure)));
         };
     }

@@ -198,7 +198,12 @@ public final class Observer {
         for (HostView host : changed) {
             var cause =
                     new ExitCause(
-                            false, false, false, host.inspectionError(), Optional.of(replaceAll));
+                            false,
+                            false,
+                            false,
+                            false,
+                            host.inspectionError(),
+                            Optional.of(replaceAll));
             result.set(hosts.indexOf(host), host.withExitCause(cause));
         }
         return result;
@@ -348,6 +353,7 @@ public final class Observer {
                                     probeUninspected(host, probe))
                             .withExitCause(
                                     new ExitCause(
+                                            false,
                                             false,
                                             false,
                                             false,

@@ -24,7 +24,8 @@ import java.util.Optional;
 
 /// Plans automatic repair, in this order:
 ///
-/// 1. Restart exited members whose data is intact. Without quorum, nothing else is done.
+/// 1. Restart exited members whose data is intact, unless they were removed. Without quorum,
+///    nothing else is done.
 /// 2. Complete an interrupted change: record member IDs, clean up hosts, handle a learner.
 /// 3. Remove a voter whose data or host has been lost for longer than the grace period.
 /// 4. Add a member to replace a removed one.
@@ -107,12 +108,31 @@ record RemediationPlanner(PlanContext context, ManagedSpec stored) {
         var ours =
                 context.view().hosts().stream()
                         .filter(host -> host.dataOwner().map(DataOwner::ours).orElse(false))
+                        .filter(host -> !host.exitedAsRemoved())
                         .toList();
         var intact = ours.stream().filter(host -> host.data() == Data.PRESENT).count();
         var concerns = restarts.concerns();
-        return intact > ours.size() / 2 && !concerns.isEmpty()
-                ? PlanResult.only(concerns.getFirst())
-                : PlanResult.clearingOthers(new QuorumLossDiagnosis(context).diagnose());
+        if (intact > ours.size() / 2 && !concerns.isEmpty()) {
+            return PlanResult.only(withRemoved(concerns.getFirst(), restarts));
+        }
+        return PlanResult.clearingOthers(
+                withRemoved(new QuorumLossDiagnosis(context).diagnose(), restarts));
+    }
+
+    /// Adds the removed members to a refusal. They come last, because they cannot restore a quorum.
+    private static Decision withRemoved(Decision outage, RestartPolicy restarts) {
+        if (!(outage instanceof Refuse refuse)) {
+            return outage;
+        }
+        Refuse all = refuse;
+        for (Refuse removed : restarts.removed()) {
+            all =
+                    new Refuse(
+                            all.code(),
+                            all.problem() + "; " + removed.problem(),
+                            all.remedy().or(removed.remedy()));
+        }
+        return all;
     }
 
     private Optional<Decision> planLearner(RestartPolicy restarts) {
@@ -141,6 +161,7 @@ record RemediationPlanner(PlanContext context, ManagedSpec stored) {
         var acts = decisions.stream().anyMatch(Proceed.class::isInstance);
         replenish().filter(next -> !acts || next instanceof Refuse).ifPresent(decisions::add);
         decisions.addAll(restarts.concerns());
+        decisions.addAll(restarts.removed());
         decisions.addAll(new DegradedConditions(context).all());
         notApplied().ifPresent(decisions::add);
         return decisions;

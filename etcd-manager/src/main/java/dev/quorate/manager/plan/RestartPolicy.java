@@ -29,6 +29,9 @@ import java.util.stream.Stream;
 /// Restarts exited members automatically: immediately at first, then with exponential backoff, and
 /// only a few times a day after hours of failures. A crash-looping member is reported with its
 /// cause. A member that ran out of disk space is restarted once space is available.
+///
+/// A member that has exited because it was removed is never restarted. Only its own exit message
+/// counts, because a member list without quorum may be outdated.
 record RestartPolicy(PlanContext context) {
     private static final int STARTS_MAX = 6;
     private static final Duration WINDOW = Duration.ofHours(1);
@@ -80,6 +83,28 @@ record RestartPolicy(PlanContext context) {
             }
         }
         return concerns;
+    }
+
+    /// Reports the members that stay down because they have exited as removed. Once a quorum
+    /// confirms the removal, their hosts are cleaned up instead.
+    List<Refuse> removed() {
+        return context.view().hosts().stream()
+                .filter(context::startable)
+                .filter(HostView::exitedAsRemoved)
+                .map(this::notRestarted)
+                .toList();
+    }
+
+    private Refuse notRestarted(HostView host) {
+        String member = PlanContext.memberOf(host);
+        return new Refuse(
+                ErrorCode.REMOVED_OUTSIDE,
+                "%s is not restarted, because its log says that it was removed from the cluster"
+                        .formatted(member),
+                Subcommand.MEMBER_START
+                        .on(context.spec().name())
+                        .with(member)
+                        .comment("only if it is still a member; its log says that it was removed"));
     }
 
     /// Returns whether automatic repair may act on this host's member.
@@ -157,12 +182,13 @@ record RestartPolicy(PlanContext context) {
                 .isPresent();
     }
 
-    /// Lists the hosts whose members have exited. While there is quorum, [LearnerPlanner] handles
-    /// learners.
+    /// Lists the hosts whose members have exited and may run again. While there is quorum,
+    /// [LearnerPlanner] handles learners.
     private List<HostView> exited() {
         var quorum = context.view().quorum().held();
         return context.view().hosts().stream()
                 .filter(context::startable)
+                .filter(host -> !host.exitedAsRemoved())
                 .filter(ReconcilePlanner::joinedOrStarted)
                 .filter(host ->
                         !quorum

@@ -493,7 +493,7 @@ class MembershipPlannerTest {
         Remedy trust = Subcommand.HOST_TRUST.on("c").with("--replace", "h4");
         var changedKey =
                 new HostView.ExitCause(
-                        false, false, false, "the host key has changed", Optional.of(trust));
+                        false, false, false, false, "the host key has changed", Optional.of(trust));
         WatchedCluster cluster =
                 WatchedCluster.of(shape)
                         .host(

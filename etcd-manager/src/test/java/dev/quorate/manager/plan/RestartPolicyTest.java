@@ -187,6 +187,29 @@ class RestartPolicyTest {
     }
 
     @Test
+    void startsOthersWithoutQuorumButNotAMemberThatHasExitedAsRemoved() {
+        var cluster =
+                WatchedCluster.of(HEALTHY, DEAD, DEAD).exited(2, ExitCause.ofRemoval("removed"));
+
+        assertThat(cluster.step())
+                .isInstanceOfSatisfying(
+                        StartMember.class, start -> assertThat(start.host()).isEqualTo("h3"));
+        assertThat(cluster.restarted("h3", MANY).refusal().problem())
+                .containsSubsequence("c-3 is crash-looping", "c-2 is not restarted");
+    }
+
+    @Test
+    void reportsAListedMemberThatHasExitedAsRemoved() {
+        var refusal =
+                WatchedCluster.of(HEALTHY, DEAD, HEALTHY)
+                        .exited(2, ExitCause.ofRemoval("removed"))
+                        .refusal();
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.REMOVED_OUTSIDE);
+        assertThat(refusal.remedy().text()).contains("quorate member start c-2 -c c");
+    }
+
+    @Test
     void doesNotReplaceMemberThatIsKilledRepeatedly() {
         var cluster =
                 WatchedCluster.of(Shape.of(HEALTHY, DEAD, HEALTHY).with(1))

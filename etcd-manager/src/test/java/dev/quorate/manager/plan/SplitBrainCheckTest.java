@@ -91,7 +91,7 @@ class SplitBrainCheckTest {
     /// The other members exit when `c-1` tells them that they were removed.
     @Test
     void doesNotAutomaticallyQuarantineMajorityRemovedOutsideQuorate() {
-        var removed = new ExitCause(false, false, "removed: the member has been removed");
+        var removed = ExitCause.ofRemoval("removed: the member has been removed");
         var forced =
                 WatchedCluster.of(SHAPE)
                         .withView(alone(""))

@@ -1,6 +1,8 @@
 package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.Etcd.ChangeOutcome;
+import dev.quorate.manager.etcd.Etcd.MembershipChange;
 import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.release.EtcdBinaries;
@@ -222,6 +224,18 @@ public final class ModelSite implements AutoCloseable {
         data.commitNext();
         data.raiseTerm(1);
         world.prepared().put(directory, data);
+    }
+
+    /// Removes a host's member with `etcdctl`, through another member.
+    public void removeMember(int host) {
+        var victim = new MemberId(at(host).process().orElseThrow().id());
+        Machine other = at(host == 1 ? 2 : 1);
+        ChangeOutcome outcome =
+                new MembershipRequest(world, "external", other, new MembershipChange.Remove(victim))
+                        .handle();
+        if (!(outcome instanceof ChangeOutcome.Done)) {
+            throw new IllegalStateException("removal: " + outcome);
+        }
     }
 
     public void kill(int host) {
