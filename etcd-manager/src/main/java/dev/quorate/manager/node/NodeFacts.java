@@ -30,12 +30,14 @@ public record NodeFacts(
         Optional<NodeView.PodView> pod) {
     /// The owner's settings.
     ///
+    /// @param initialPeerUrl the node's own entry in its `--initial-cluster`
     /// @param clientUrls those that the member advertises
     /// @param peerCertificate empty if the settings name none
     /// @param membershipOwner the software that adds and removes members, such as Cluster API
     public record Settings(
             String member,
             String peerUrl,
+            Optional<String> initialPeerUrl,
             List<String> clientUrls,
             NodeView.Setup setup,
             Optional<Certificate> peerCertificate,
@@ -91,6 +93,20 @@ public record NodeFacts(
             long committedIndex,
             boolean restored) {
         public static final Log UNREAD = new Log(Optional.empty(), OptionalLong.empty(), 0, false);
+    }
+
+    /// Returns the facts with the peer URL as the member list spells it.
+    NodeFacts withPeerUrl(String peerUrl) {
+        var listed =
+                new Settings(
+                        settings.member(),
+                        peerUrl,
+                        settings.initialPeerUrl(),
+                        settings.clientUrls(),
+                        settings.setup(),
+                        settings.peerCertificate(),
+                        settings.membershipOwner());
+        return new NodeFacts(listed, service, storage, log, token, changing, runsKubeadm, pod);
     }
 
     /// Returns the files that may be read for corruption, which those of a running member may not.

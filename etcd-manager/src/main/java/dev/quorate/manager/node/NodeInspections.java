@@ -51,7 +51,7 @@ final class NodeInspections {
         last.clear();
     }
 
-    Inspection of(HostSpec host, ClusterView api, Observer.Purpose purpose) {
+    Inspection of(HostSpec host, ClusterView api, NodeRecords records, Observer.Purpose purpose) {
         Map<MemberId, State> members =
                 api.members().stream()
                         .collect(Collectors.toMap(seen -> seen.member().id(), MemberView::state));
@@ -60,7 +60,7 @@ final class NodeInspections {
                         .filter(known -> known.members().equals(members));
         if (purpose == Observer.Purpose.MONITOR
                 && before.isPresent()
-                && isRecent(before.get(), api)) {
+                && isRecent(host, before.get(), api, records)) {
             return before.get();
         }
         Inspection inspection;
@@ -102,16 +102,20 @@ final class NodeInspections {
         return service.failure();
     }
 
-    private boolean isRecent(Inspection known, ClusterView api) {
-        return clock.nanos() - known.nanos() < ageMax(known, api).toNanos();
+    private boolean isRecent(
+            HostSpec host, Inspection known, ClusterView api, NodeRecords records) {
+        return clock.nanos() - known.nanos() < ageMax(host, known, api, records).toNanos();
     }
 
-    private static Duration ageMax(Inspection known, ClusterView api) {
+    private static Duration ageMax(
+            HostSpec host, Inspection known, ClusterView api, NodeRecords records) {
         if (known.facts().isEmpty()) {
             return AGE_MAX;
         }
         NodeFacts facts = known.facts().get();
-        Optional<MemberView> member = api.memberAt(facts.settings().peerUrl());
+        String advertised = facts.settings().peerUrl();
+        Optional<MemberView> member =
+                api.memberAt(records.listedUrl(host.name(), advertised).orElse(advertised));
         if (facts.changing() || (member.isPresent() && !member.get().healthy())) {
             return FAILING_MEMBER_AGE_MAX;
         }

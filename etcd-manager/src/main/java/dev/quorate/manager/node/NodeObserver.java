@@ -36,6 +36,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -84,10 +85,12 @@ public final class NodeObserver {
         boolean listIsCertain = api.speaksFor(targets.size());
         var obsolete = new HashMap<>(records.obsolete());
         List<Inspection> inspected =
-                fanOut.map(targets, host -> inspections.of(host, api, purpose));
+                fanOut.map(targets, host -> inspections.of(host, api, records, purpose));
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }
+        Map<HostSpec, String> peerUrls = peerUrls(targets, inspected, api, records);
+        var spellings = new HashMap<>(records.spellings().orElse(Map.of()));
         var hosts = new ArrayList<HostView>();
         var serving = new HashMap<String, Served>();
         for (int i = 0; i < inspected.size(); i++) {
@@ -97,7 +100,14 @@ public final class NodeObserver {
                 hosts.add(uninspected(host, inspection.problem().orElseThrow(), api, records));
                 continue;
             }
-            NodeFacts facts = inspection.facts().get();
+            String advertised = inspection.facts().get().settings().peerUrl();
+            String listed = peerUrls.getOrDefault(host, advertised);
+            if (listed.equals(advertised)) {
+                spellings.remove(host.name());
+            } else {
+                spellings.put(host.name(), new NodeRecords.Spelling(advertised, listed));
+            }
+            NodeFacts facts = inspection.facts().get().withPeerUrl(listed);
             Optional<URI> clientUrl = clientUrl(host, facts.settings(), access);
             var node =
                     new InspectedNode(
@@ -130,9 +140,43 @@ public final class NodeObserver {
             node.served().ifPresent(served -> serving.put(host.name(), served));
         }
         if (listIsCertain) {
-            write(records.updated(serving, obsolete, clock.instant()));
+            write(records.updated(serving, obsolete, spellings, clock.instant()));
         }
         return api.withNodes(hosts);
+    }
+
+    /// Returns the peer URL of each node in the member list, or none without such a list. A node
+    /// that cannot be inspected takes part, so that no other node gets its member.
+    private static Map<HostSpec, String> peerUrls(
+            List<HostSpec> targets,
+            List<Inspection> inspected,
+            ClusterView api,
+            NodeRecords records) {
+        if (api.membership().isEmpty()) {
+            return Map.of();
+        }
+        var identities = new HashMap<HostSpec, NodeIdentity>();
+        for (int i = 0; i < inspected.size(); i++) {
+            HostSpec host = targets.get(i);
+            Optional<NodeFacts> facts = inspected.get(i).facts();
+            if (facts.isPresent()) {
+                identities.put(host, identity(host, facts.get(), records));
+            } else {
+                presumedMember(host, api, records)
+                        .map(seen -> NodeIdentity.at(seen.member().peerUrls().getFirst()))
+                        .ifPresent(identity -> identities.put(host, identity));
+            }
+        }
+        return NodeIdentity.peerUrls(identities, api.membership().get());
+    }
+
+    private static NodeIdentity identity(HostSpec host, NodeFacts facts, NodeRecords records) {
+        String advertised = facts.settings().peerUrl();
+        return new NodeIdentity(
+                advertised,
+                facts.log().writer(),
+                facts.settings().initialPeerUrl(),
+                records.listedUrl(host.name(), advertised));
     }
 
     private void write(Optional<NodeRecords> updated) throws IOException {
@@ -227,13 +271,7 @@ public final class NodeObserver {
 
     private static HostView uninspected(
             HostSpec host, Problem problem, ClusterView api, NodeRecords records) {
-        Optional<MemberView> member =
-                records.of(host.name())
-                        .flatMap(served -> api.memberAt(served.peerUrl()))
-                        .or(() ->
-                                api.members().stream()
-                                        .filter(seen -> resembles(host, seen.member()))
-                                        .findFirst());
+        Optional<MemberView> member = presumedMember(host, api, records);
         var node =
                 new NodeView(
                         member.map(seen -> seen.member().label()).orElse(host.name()),
@@ -258,6 +296,17 @@ public final class NodeObserver {
                         Optional.of(new HostView.ExitCause(false, false, problem.text())),
                         InspectedNode.probeOf(member))
                 .withNode(node);
+    }
+
+    /// Returns the member of a node that cannot be inspected.
+    private static Optional<MemberView> presumedMember(
+            HostSpec host, ClusterView api, NodeRecords records) {
+        return records.of(host.name())
+                .flatMap(served -> api.memberAt(served.peerUrl()))
+                .or(() ->
+                        api.members().stream()
+                                .filter(seen -> resembles(host, seen.member()))
+                                .findFirst());
     }
 
     private static boolean resembles(HostSpec host, Membership.Member member) {

@@ -18,20 +18,27 @@ import java.util.Optional;
 ///
 /// @param nodes by host name
 /// @param obsolete the member ID in the log of each node that had no member's log
+/// @param spellings by host name, of the nodes whose member has another peer URL than they
+///   advertise; absent in the records of 0.1.0
 /// @param incarnation the records do not apply after a restore
 public record NodeRecords(
         int format,
         Incarnation incarnation,
         Instant at,
         Map<String, Served> nodes,
-        Map<String, MemberId> obsolete) {
+        Map<String, MemberId> obsolete,
+        Optional<Map<String, Spelling>> spellings) {
 
     private static final Duration WRITE_INTERVAL = Duration.ofSeconds(10);
 
     public NodeRecords {
         nodes = Map.copyOf(nodes);
         obsolete = Map.copyOf(obsolete);
+        spellings = spellings.filter(map -> !map.isEmpty()).map(Map::copyOf);
     }
+
+    /// A node's peer URL in its settings and in the member list.
+    public record Spelling(String advertised, String listed) {}
 
     /// @param mounts the mount points, which unlike device numbers outlast a reboot
     /// @param appliedIndex the last and not the highest one, because a restore keeps the member IDs
@@ -52,16 +59,29 @@ public record NodeRecords(
         return file(state)
                 .readIfValid()
                 .filter(records -> records.incarnation.equals(current))
-                .orElse(new NodeRecords(1, current, Instant.EPOCH, Map.of(), Map.of()));
+                .orElse(
+                        new NodeRecords(
+                                1, current, Instant.EPOCH, Map.of(), Map.of(), Optional.empty()));
     }
 
     Optional<Served> of(String host) {
         return Optional.ofNullable(nodes.get(host));
     }
 
+    /// Returns the other spelling of a node's peer URL, unless its settings have changed since.
+    Optional<String> listedUrl(String host, String advertised) {
+        return spellings
+                .flatMap(all -> Optional.ofNullable(all.get(host)))
+                .filter(spelling -> spelling.advertised().equals(advertised))
+                .map(Spelling::listed);
+    }
+
     /// Returns the records with new observations, if those are worth a write.
     Optional<NodeRecords> updated(
-            Map<String, Served> seen, Map<String, MemberId> nowObsolete, Instant now) {
+            Map<String, Served> seen,
+            Map<String, MemberId> nowObsolete,
+            Map<String, Spelling> nowSpellings,
+            Instant now) {
         var all = new HashMap<>(nodes);
         all.putAll(seen);
         boolean moved =
@@ -71,8 +91,11 @@ public record NodeRecords(
         boolean due =
                 !all.equals(nodes)
                         && Duration.between(at, now).abs().compareTo(WRITE_INTERVAL) >= 0;
-        return moved || due || !nowObsolete.equals(obsolete)
-                ? Optional.of(new NodeRecords(format, incarnation, now, all, nowObsolete))
+        var next =
+                new NodeRecords(
+                        format, incarnation, now, all, nowObsolete, Optional.of(nowSpellings));
+        return moved || due || !next.obsolete.equals(obsolete) || !next.spellings.equals(spellings)
+                ? Optional.of(next)
                 : Optional.empty();
     }
 }

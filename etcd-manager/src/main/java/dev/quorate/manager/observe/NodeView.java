@@ -12,7 +12,8 @@ import java.util.Optional;
 /// Describes a node or a pod of an adopted cluster, beyond the [HostView] that every host has.
 ///
 /// @param member the name that the owner's settings give the member
-/// @param peerUrl empty if the node cannot be inspected and matches no member
+/// @param peerUrl as the member list spells it; empty if the node cannot be inspected and matches
+///   no member
 /// @param setup empty if the node cannot be inspected
 /// @param pod present if the host is the pod of a StatefulSet, and Kubernetes has answered
 public record NodeView(

@@ -26,6 +26,7 @@ public final class ModelNode {
 
     public EtcdVersion version;
     public String configuredPeerUrl;
+    public Optional<String> initialPeerUrl;
     public Optional<Instant> certificateExpiry = Optional.of(Instant.parse("2036-01-01T00:00:00Z"));
     public Optional<String> membershipOwner = Optional.empty();
     public long freeBytes = 1L << 40;
@@ -72,6 +73,7 @@ public final class ModelNode {
         this.flags = flags;
         version = world.version();
         configuredPeerUrl = machine.spec().peerUrl();
+        initialPeerUrl = Optional.of(configuredPeerUrl);
         machine.hasOwner = true;
         pod =
                 installation == Installation.STATEFULSET
@@ -291,6 +293,7 @@ public final class ModelNode {
                 new NodeFacts.Settings(
                         "etcd" + (machine.index() + 1),
                         configuredPeerUrl,
+                        initialPeerUrl,
                         List.of(machine.spec().clientUrl()),
                         new NodeView.Setup(
                                 version, "/var/lib/etcd", staticPod(), staticPod(), true),

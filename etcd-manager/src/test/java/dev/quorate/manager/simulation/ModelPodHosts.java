@@ -167,6 +167,7 @@ final class ModelPodHosts implements NodeHosts {
         return new NodeFacts.Settings(
                 node.pod().name(),
                 flags.peerUrl(),
+                Optional.empty(),
                 flags.clientUrls(),
                 new NodeView.Setup(node.version, "/data", false, false, true),
                 Optional.empty(),

@@ -46,6 +46,14 @@ public interface EtcdNode {
                 throw new IllegalArgumentException("has more than one peer URL");
             }
         }
+
+        /// Returns the peer URL that `--initial-cluster` gives this member.
+        public Optional<String> initialPeerUrl() {
+            return initialCluster.stream()
+                    .filter(entry -> entry.startsWith(name + "="))
+                    .map(entry -> entry.substring(name.length() + 1))
+                    .findFirst();
+        }
     }
 
     ExternalNode shell();

@@ -160,7 +160,8 @@ public final class NodeDriver implements InPlaceDriver {
     @Override
     public Layout plan(Incarnation incarnation, EtcdVersion version, ClusterView view)
             throws IOException, InterruptedException {
-        var omitted = nodes.requireMembers(view, options);
+        Matches matches = nodes.match(nodes.memberList(view));
+        var omitted = nodes.requireMembers(view, matches, options.skipUnreachable());
         steps.requireVersion(version, nodes.version());
         var notes = new ArrayList<String>();
         notes.add(
@@ -181,7 +182,8 @@ public final class NodeDriver implements InPlaceDriver {
                             + (api ? "the API servers start" : "the restore finishes")
                             + " only after Quorate has verified the restored etcd.");
         }
-        List<String> rejoining = nodes.withoutMember(view);
+        notes.addAll(matches.notes());
+        List<String> rejoining = matches.withoutMember();
         if (!rejoining.isEmpty()) {
             notes.add(
                     "These nodes are not in the member list, and become members again: %s. To leave one out, remove it from `hosts` in the spec."
@@ -195,7 +197,8 @@ public final class NodeDriver implements InPlaceDriver {
                                     Text.count(nodes.usable().size(), "member")));
             notes.add(InPlaceHosts.RISK);
         }
-        if (start.equals(START_UNITS) && nodes.ownersClusterToken(nodes.usable()).isEmpty()) {
+        if (start.equals(START_UNITS)
+                && nodes.ownersClusterToken(nodes.usable(), matches).isEmpty()) {
             notes.add(
                     "The cluster gets a new cluster token. Two nodes that later start empty with"
                             + " --initial-cluster-state=new would form a cluster of their own, so"
@@ -326,11 +329,13 @@ public final class NodeDriver implements InPlaceDriver {
                     requireSpace(member.host(), source.memberBytes());
                 });
         List<EtcdNode> all = placed(request);
+        Matches matches = nodes.match(nodes.lastMemberList());
         List<Peer> peers =
                 all.stream()
-                        .map(each -> new Peer(each.member().name(), each.member().peerUrl()))
+                        .map(each -> new Peer(each.member().name(), matches.restoredUrl(each)))
                         .toList();
-        String clusterToken = nodes.ownersClusterToken(all).orElse(request.incarnation().text());
+        String clusterToken =
+                nodes.ownersClusterToken(all, matches).orElse(request.incarnation().text());
         steps.stage(
                 source,
                 members,

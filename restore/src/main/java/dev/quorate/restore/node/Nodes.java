@@ -9,11 +9,14 @@ import dev.quorate.Remedy;
 import dev.quorate.SafetyCheck;
 import dev.quorate.Text;
 import dev.quorate.manager.control.AdoptedCluster;
-import dev.quorate.manager.control.ManagedDriver;
+import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.ssh.ExternalNode;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.observe.Membership;
+import dev.quorate.manager.observe.Membership.Member;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.DataReport;
@@ -56,8 +59,6 @@ public record Nodes(
         List<EtcdNode> usable,
         NavigableMap<String, OperatorException> lost,
         Optional<ControlPlaneRebuild> rebuild) {
-    private static final String DEFAULT_PEER_URL = "http://localhost:2380";
-
     /// Reads every node in the spec.
     ///
     /// @throws OperatorException if Quorate cannot restore this installation, the spec has no
@@ -220,40 +221,25 @@ public record Nodes(
     /// @return the nodes and members that a restore leaves out
     /// @throws OperatorException if there are any, unless they are silent and the operator has
     ///   confirmed that they are lost
-    List<String> requireMembers(ClusterView view, ManagedDriver.Options options)
+    List<String> requireMembers(ClusterView view, Matches matches, boolean skipUnreachable)
             throws IOException, InterruptedException {
-        var ids = new ConcurrentHashMap<EtcdNode, String>();
-        FanOut.onAll(
-                usable,
-                node -> node.shell().memberId().ifPresent(id -> ids.put(node, id.toString())));
-        return requireMembers(view, ids, options.skipUnreachable());
-    }
-
-    /// @param ids the member ID in each node's data, if it is readable
-    List<String> requireMembers(
-            ClusterView view, Map<EtcdNode, String> ids, boolean skipUnreachable)
-            throws IOException, InterruptedException {
-        var members = members(view);
+        List<Member> members = matches.list().members();
         for (var node : usable) {
-            var own = members.stream().filter(member -> member.runsOn(node, ids)).findFirst();
+            Optional<Member> own = matches.memberOf(node);
             var url = node.member().peerUrl();
             if (own.isEmpty()
-                    && members.stream().noneMatch(member -> member.wasJoinedBy(node))
+                    && members.stream().noneMatch(member -> hasJoined(node, member))
                     && !node.blocked()) {
                 throw wrongHosts(
                         cluster,
                         "etcd on node %s (%s) is not a known member of the cluster"
                                 .formatted(node.name(), url));
             }
-            // etcd ignores this flag once it has data, and only kubeadm keeps it up to date.
             if (node instanceof SystemdNode unit
-                    && own.filter(member ->
-                                    !member.peerUrls().equals(List.of(url))
-                                            && !member.hasDefaultUrl())
-                            .isPresent()) {
+                    && own.filter(member -> member.peerUrls().size() > 1).isPresent()) {
                 throw unit.refusal(
-                        "its --initial-advertise-peer-urls is %s, but its member has %s"
-                                .formatted(url, String.join(",", own.get().peerUrls())));
+                        "its member has more than one peer URL: "
+                                + String.join(",", own.get().peerUrls()));
             }
         }
         if (usable.stream().map(node -> node.member().name()).distinct().count() < usable.size()
@@ -264,7 +250,7 @@ public record Nodes(
         }
         var omitted = new TreeMap<>(lost);
         for (var member : members) {
-            if (!member.learner() && usable.stream().noneMatch(node -> member.runsOn(node, ids))) {
+            if (!member.learner() && !matches.hasNode(member)) {
                 var label =
                         "member %s (%s)"
                                 .formatted(member.name(), String.join(", ", member.peerUrls()));
@@ -283,7 +269,7 @@ public record Nodes(
                                 host,
                                 wrongHosts(cluster, "no host in the spec runs " + label + doubt));
                 if (view.answers().stream()
-                        .anyMatch(answer -> answer.member().toString().equals(member.id()))) {
+                        .anyMatch(answer -> answer.member().equals(member.id()))) {
                     throw refusal.withProblem(
                             "%s; etcd still responds there, and would keep serving the old data"
                                     .formatted(refusal.problem()));
@@ -316,16 +302,6 @@ public record Nodes(
         return List.copyOf(omitted.keySet());
     }
 
-    /// Returns the nodes whose members were removed, as by an unfinished repair. A restore makes
-    /// them members again.
-    List<String> withoutMember(ClusterView view) throws IOException {
-        List<Member> members = members(view);
-        return usable.stream()
-                .filter(node -> members.stream().noneMatch(member -> member.runsOn(node, Map.of())))
-                .map(EtcdNode::name)
-                .toList();
-    }
-
     /// Returns the endpoints of vanished members that are on none of the hosts.
     List<String> vanished() throws IOException {
         return cluster.knownMembers().former(false).filter(url -> hostAt(url).isEmpty()).toList();
@@ -346,56 +322,62 @@ public record Nodes(
                                 .findFirst());
     }
 
-    /// Returns the best available member list. A recovered manager has not seen any.
-    private List<Member> members(ClusterView view) throws IOException {
-        var known = cluster.knownMembers().members();
-        if (view.membership().filter(list -> list.confirmed() || known.isEmpty()).isPresent()) {
-            return view.members().stream()
-                    .map(MemberView::member)
-                    .map(at ->
-                            new Member(at.id().toString(), at.name(), at.peerUrls(), at.learner()))
-                    .toList();
-        }
-        if (!known.isEmpty()) {
-            return known.stream()
-                    .map(at -> new Member(at.id(), at.name(), at.peerUrls(), false))
-                    .toList();
-        }
-        return usable.stream()
-                .flatMap(node -> node.member().initialCluster().stream())
-                .distinct()
-                .map(entry -> entry.split("=", 2))
-                .map(entry -> new Member("", entry[0], List.of(entry[entry.length - 1]), false))
-                .toList();
+    /// Finds the member of each node. This reads the IDs in the nodes' data.
+    Matches match(Membership list) throws IOException, InterruptedException {
+        var writers = new ConcurrentHashMap<EtcdNode, HostFacts.Writer>();
+        FanOut.onAll(
+                usable, node -> node.shell().writer().ifPresent(ids -> writers.put(node, ids)));
+        return Matches.of(list, usable, writers);
     }
 
-    private record Member(String id, String name, List<String> peerUrls, boolean learner) {
-        /// Returns whether the member has only etcd's default peer URL. A restore without
-        /// `--initial-advertise-peer-urls` leaves etcd's default peer URL in the member list. Only
-        /// the name identifies such a member once its data is lost.
-        boolean hasDefaultUrl() {
-            return peerUrls.equals(List.of(DEFAULT_PEER_URL));
+    /// Returns the best available member list.
+    Membership memberList(ClusterView view) throws IOException {
+        boolean noneKnown = cluster.knownMembers().members().isEmpty();
+        if (view.membership().filter(list -> list.confirmed() || noneKnown).isPresent()) {
+            return view.membership().get();
         }
+        return lastMemberList();
+    }
 
-        /// @param ids the member ID in each node's data
-        boolean runsOn(EtcdNode node, Map<EtcdNode, String> ids) {
-            return id.equals(ids.get(node))
-                    || peerUrls.contains(node.member().peerUrl())
-                    || (hasDefaultUrl() && name.equals(node.member().name()));
+    /// Returns the last known member list. A recovered manager has not seen any, and takes it from
+    /// the nodes' settings.
+    Membership lastMemberList() throws IOException {
+        KnownMembers known = cluster.knownMembers();
+        Stream<Member> members =
+                known.members().stream()
+                        .map(at -> voter(MemberId.parse(at.id()), at.name(), at.peerUrls()));
+        if (known.members().isEmpty()) {
+            members =
+                    usable.stream()
+                            .flatMap(node -> node.member().initialCluster().stream())
+                            .distinct()
+                            .map(entry -> entry.split("=", 2))
+                            .map(entry ->
+                                    voter(
+                                            MemberId.NONE,
+                                            entry[0],
+                                            List.of(entry[entry.length - 1])));
         }
+        return new Membership(known.clusterId(), 0, false, members.toList());
+    }
 
-        boolean wasJoinedBy(EtcdNode node) {
-            return peerUrls.stream()
-                    .anyMatch(url -> node.member().initialCluster().contains(name + "=" + url));
-        }
+    private static Member voter(MemberId id, String name, List<String> peerUrls) {
+        return new Member(id, name, peerUrls, List.of(), false);
+    }
+
+    private static boolean hasJoined(EtcdNode node, Member member) {
+        return member.peerUrls().stream()
+                .anyMatch(
+                        url -> node.member().initialCluster().contains(member.name() + "=" + url));
     }
 
     /// Returns the owner's cluster token if it is safe for a restore on these nodes (ADR 8): they
     /// are all members, and the cluster still has IDs from that token.
-    Optional<String> ownersClusterToken(List<EtcdNode> restored) throws IOException {
+    Optional<String> ownersClusterToken(List<EtcdNode> restored, Matches matches)
+            throws IOException {
         var known = cluster.knownMembers();
         var complete = restored.size() == hosts.size() && vanished().isEmpty();
-        var urls = restored.stream().map(node -> node.member().peerUrl()).toList();
+        var urls = restored.stream().map(matches::restoredUrl).toList();
         var clusterTokens =
                 restored.stream().map(node -> node.member().clusterToken()).distinct().toList();
         var ids = known.members().stream().map(member -> MemberId.parse(member.id())).toList();

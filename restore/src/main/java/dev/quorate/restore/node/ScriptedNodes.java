@@ -150,6 +150,7 @@ public final class ScriptedNodes implements NodeHosts {
         return new NodeFacts.Settings(
                 member.name(),
                 member.peerUrl(),
+                member.initialPeerUrl(),
                 node.clientUrls(),
                 setup,
                 certificate,

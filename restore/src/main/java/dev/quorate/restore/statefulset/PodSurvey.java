@@ -127,6 +127,7 @@ record PodSurvey(
         return new NodeFacts.Settings(
                 pod.flag("name").filter(name -> name.matches("\\w[-.\\w]*")).orElse(pod.name()),
                 peerUrl,
+                Optional.empty(),
                 clientUrl(pod).stream().toList(),
                 setup,
                 Optional.empty(),

@@ -31,6 +31,7 @@ class NodeReportTest {
             new NodeFacts.Settings(
                     "cp1",
                     "http://192.0.2.11:2380",
+                    Optional.empty(),
                     List.of(),
                     new NodeView.Setup(EtcdVersion.DEFAULT, "/srv/etcd", false, false, true),
                     Optional.empty(),

@@ -14,6 +14,7 @@ import dev.quorate.Remedy;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.ssh.ExternalNode;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.EndpointView;
@@ -241,13 +242,21 @@ class NodesTest {
                 List.of(new EndpointView(URI.create(ENDPOINT), status)));
     }
 
+    private static Matches match(
+            Nodes nodes, ClusterView view, Map<EtcdNode, HostFacts.Writer> writers)
+            throws IOException {
+        return Matches.of(nodes.memberList(view), nodes.usable(), writers);
+    }
+
     private static List<String> omitted(Nodes nodes, ClusterView view) throws Exception {
-        return nodes.requireMembers(view, Map.of(), /* skipUnreachable= */ false);
+        return nodes.requireMembers(
+                view, match(nodes, view, Map.of()), /* skipUnreachable= */ false);
     }
 
     private static List<String> omittedWithOverride(Nodes nodes, ClusterView view)
             throws Exception {
-        return nodes.requireMembers(view, Map.of(), /* skipUnreachable= */ true);
+        return nodes.requireMembers(
+                view, match(nodes, view, Map.of()), /* skipUnreachable= */ true);
     }
 
     private static void expectOnlyAnOverrideOmits(
@@ -340,12 +349,73 @@ class NodesTest {
     }
 
     @Test
-    void refusesAUnitWithAnotherPeerUrlThanItsMember() throws IOException {
-        EtcdNode moved = unit(1, settings("etcd1", peerUrl(9)));
-        Map<EtcdNode, String> ids = Map.of(moved, new MemberId(1).toString());
+    void findsAUnitsMemberByItsDataAndKeepsItsPeerUrl() throws Exception {
+        EtcdNode unit = unit(1, settings("etcd1", "https://h1.example.com:2380"));
+        Nodes nodes = nodes(unit);
 
-        assertThatThrownBy(() -> nodes(moved).requireMembers(voters(1), ids, true))
-                .hasMessageContaining("is %s, but its member has %s", peerUrl(9), peerUrl(1));
+        Matches matches = match(nodes, voters(1), Map.of(unit, dataOf(1, 7)));
+
+        assertThat(nodes.requireMembers(voters(1), matches, false)).isEmpty();
+        assertThat(matches.withoutMember()).isEmpty();
+        assertThat(matches.restoredUrl(unit)).isEqualTo(peerUrl(1));
+        assertThat(matches.notes())
+                .singleElement()
+                .asString()
+                .contains("keeps the peer URL " + peerUrl(1));
+    }
+
+    @Test
+    void findsTheMemberOfAnEmptyUnitByItsInitialClusterAndKeepsTheOwnersToken() throws Exception {
+        String listed = "https://h1.example.com:2380";
+        EtcdNode unit =
+                unit(
+                        1,
+                        new EtcdNode.Member(
+                                "etcd1",
+                                peerUrl(1),
+                                List.of("etcd1=" + listed),
+                                Optional.of("owner"),
+                                EtcdVersion.DEFAULT,
+                                RestartTiming.DEFAULT));
+        var nodes =
+                new Nodes(
+                        cluster,
+                        List.of(unit.shell().host()),
+                        List.of(unit),
+                        new TreeMap<>(),
+                        Optional.empty());
+        String id = MemberId.ofBootstrap(listed, "owner").toString();
+        remember(
+                List.of(
+                        new KnownMembers.Member(
+                                id, "etcd1", List.of(listed), Optional.empty(), Optional.empty())),
+                List.of());
+
+        Matches matches = match(nodes, NO_MEMBER_LIST, Map.of());
+
+        assertThat(omitted(nodes, NO_MEMBER_LIST)).isEmpty();
+        assertThat(matches.restoredUrl(unit)).isEqualTo(listed);
+        assertThat(nodes.ownersClusterToken(List.of(unit), matches)).contains("owner");
+    }
+
+    @Test
+    void doesNotTakeAnEmptyNodeForTheMemberAtItsFormerAddress() throws Exception {
+        EtcdNode moved = unit(1, settings("etcd1", peerUrl(9), "etcd1=" + peerUrl(1)));
+
+        expectOnlyAnOverrideOmits(nodes(moved), voters(1), "runs member etcd1", "etcd1");
+    }
+
+    @Test
+    void refusesDataOfAnotherClusterAndACopyOfAnotherNodesData() throws Exception {
+        EtcdNode other = node(2, settings("etcd2", peerUrl(9)));
+        Nodes nodes = nodes(node(1), other);
+
+        for (HostFacts.Writer data : List.of(dataOf(2, 8), dataOf(1, 7))) {
+            Matches matches = match(nodes, voters(2), Map.of(other, data));
+
+            assertThatThrownBy(() -> nodes.requireMembers(voters(2), matches, true))
+                    .hasMessageContaining("etcd on node h2 (%s) is not a known member", peerUrl(9));
+        }
     }
 
     @Test
@@ -453,6 +523,10 @@ class NodesTest {
     void doesNotFinishANodeWhoseApiServerIsNotReady() {
         assertThatThrownBy(() -> NodeDriver.finish(node(1), Deadline.after(Duration.ZERO)))
                 .hasMessageContaining("node h1 did not become ready in time: connection refused");
+    }
+
+    private static HostFacts.Writer dataOf(int member, long clusterId) {
+        return new HostFacts.Writer(new MemberId(member), clusterId);
     }
 
     private static KnownMembers.Member known(int host) {

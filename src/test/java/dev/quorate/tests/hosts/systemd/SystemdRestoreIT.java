@@ -22,7 +22,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Collectors;
 
 /// Restores adopted clusters whose members are systemd units.
@@ -114,16 +113,9 @@ class SystemdRestoreIT extends SystemdScenario {
         assertThat(container.out()).contains("systemctl stop etcd", "snapshot restore");
         last.succeed("cd /usr/local/bin; mv real etcd");
 
-        for (var change :
-                Map.of(
-                                "ETCD_DATA_DIR=/var/lib/other", "not where its settings say",
-                                "ETCD_INITIAL_ADVERTISE_PEER_URLS=https://h3:2380",
-                                        "but its member has")
-                        .entrySet()) {
-            SystemdEtcd.append(last, "/etc/etcd.env", change.getKey());
-            run(LATEST).expectRefusal(6, change.getValue());
-            last.succeed("sed -i '$d' /etc/etcd.env");
-        }
+        SystemdEtcd.append(last, "/etc/etcd.env", "ETCD_DATA_DIR=/var/lib/other");
+        run(LATEST).expectRefusal(6, "not where its settings say");
+        last.succeed("sed -i '$d' /etc/etcd.env");
 
         last.succeed("echo Nice=1 >>/etc/systemd/system/etcd.service");
         run(LATEST).expectRefusal(6, "sudo systemctl daemon-reload");

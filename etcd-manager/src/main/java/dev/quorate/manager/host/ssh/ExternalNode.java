@@ -161,8 +161,12 @@ public record ExternalNode(
 
     /// Returns the ID of the member that wrote the data, unless its WAL is missing or damaged.
     public Optional<MemberId> memberId() throws IOException, InterruptedException {
-        return WalReader.writer(Base64.getDecoder().decode(inspect("wal_head")))
-                .map(HostFacts.Writer::member);
+        return writer().map(HostFacts.Writer::member);
+    }
+
+    /// Returns the member and cluster IDs in the node's data, if it is readable.
+    public Optional<HostFacts.Writer> writer() throws IOException, InterruptedException {
+        return WalReader.writer(Base64.getDecoder().decode(inspect("wal_head")));
     }
 
     /// Returns whether the database has Kubernetes objects, or empty if there is no database.
