@@ -32,9 +32,10 @@ public final class SystemdEtcd implements AutoCloseable {
         /// Root, `/etc/etcd.env` and client certificates.
         KUBESPRAY("etcd.service", "/var/lib/etcd"),
         /// An instance of a template, with `--config-file`, a relative data directory and a
-        /// separate log.
+        /// separate log. etcd runs as a user from a plain `useradd`. `--initial-cluster` has host
+        /// names, and the advertised URLs have addresses.
         YAML("store@main.service", "/var/lib/store/main"),
-        /// Like [#YAML], with client certificates.
+        /// Like [#YAML], with client certificates and without the host names.
         YAML_TLS("store@main.service", "/var/lib/store/main");
 
         public final String unit;
@@ -102,6 +103,10 @@ public final class SystemdEtcd implements AutoCloseable {
     }
 
     private void install(TestHost node, Path binaries, String certificates) {
+        if (style == Style.YAML) {
+            nodes().forEach(each ->
+                    append(node, "/etc/hosts", each.address() + " " + dnsName(each)));
+        }
         var flags = new LinkedHashMap<String, String>();
         flags.put("name", node.name());
         flags.put("listen-client-urls", url(node, 2379));
@@ -111,7 +116,7 @@ public final class SystemdEtcd implements AutoCloseable {
         flags.put(
                 "initial-cluster",
                 nodes().stream()
-                        .map(each -> each.name() + "=" + url(each, 2380))
+                        .map(each -> each.name() + "=" + initialPeerUrl(each))
                         .collect(Collectors.joining(",")));
         flags.put("initial-cluster-token", TOKEN);
         flags.put("initial-cluster-state", "new");
@@ -156,7 +161,7 @@ public final class SystemdEtcd implements AutoCloseable {
         } else {
             flags.put("data-dir", "main");
             flags.put("wal-dir", "/srv/log/wal");
-            node.succeed("useradd -r store; install -d -o store /var/lib/store /srv/log");
+            node.succeed("useradd store; install -d -o store /var/lib/store /srv/log");
             if (style.usesTls()) {
                 node.succeed("chown -R store " + SSL);
                 var files =
@@ -179,6 +184,14 @@ public final class SystemdEtcd implements AutoCloseable {
                             + "WorkingDirectory=/var/lib/store\n"
                             + "ExecStart=/usr/local/bin/etcd --config-file /etc/%i.yaml");
         }
+    }
+
+    private static String dnsName(TestHost node) {
+        return node.name() + ".example.com";
+    }
+
+    private String initialPeerUrl(TestHost node) {
+        return style == Style.YAML ? "http://%s:2380".formatted(dnsName(node)) : url(node, 2380);
     }
 
     private static String variables(Map<String, String> flags, String quote) {
