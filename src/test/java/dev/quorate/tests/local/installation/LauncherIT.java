@@ -6,6 +6,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -125,6 +127,35 @@ class LauncherIT {
 
         assertThat(run.exitCode()).isZero();
         assertThat(run.out()).matches(VERSION);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"})
+    void ignoresOptionsForOtherJavaPrograms(String variable) throws Exception {
+        var environment = Map.of(variable, "-XX:+UseG1GC -Xms512m");
+
+        for (Path installation : List.of(CLI, packaged)) {
+            var run = run(installation.resolve("bin/quorate"), environment, "snapshot", "--help");
+
+            assertThat(run.err()).isEmpty();
+            assertThat(run.out()).contains("verify").doesNotContain("directives");
+            assertThat(run.exitCode()).isZero();
+        }
+    }
+
+    /// Only `snapshot` has compiler directives, which turn the JVM's messages off.
+    @ParameterizedTest
+    @ValueSource(strings = {"version", "snapshot"})
+    void showsWhyTheJvmDoesNotStart(String command) throws Exception {
+        var environment = Map.of("QUORATE_JAVA_OPTS", "-Xms512m");
+
+        for (Path installation : List.of(CLI, packaged)) {
+            var run = run(installation.resolve("bin/quorate"), environment, command, "--help");
+
+            assertThat(run.err()).contains("Initial heap size set to a larger value");
+            assertThat(run.out()).isEmpty();
+            assertThat(run.exitCode()).isEqualTo(1);
+        }
     }
 
     @Test
