@@ -82,6 +82,13 @@ public final class S3Server implements AutoCloseable {
         return start(directory, "http://" + LOOPBACK, List.of("s3proxy.authorization=none"));
     }
 
+    /// Starts a server that requires signatures, and serves only below a path of its [#endpoint].
+    public static S3Server startBelow(Path directory, String path) throws IOException {
+        var settings = new ArrayList<>(SIGNATURES);
+        settings.add("s3proxy.service-path=" + path);
+        return start(directory, "http://" + LOOPBACK, settings);
+    }
+
     private static S3Server start(Path directory, String origin, List<String> access)
             throws IOException {
         var target = target();

@@ -295,6 +295,40 @@ class S3EnvironmentIT {
     }
 
     @Test
+    void recordsAnEndpointWithAPathInTheSpecAndTheKit(@TempDir Path work) throws Exception {
+        String keys =
+                "AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s "
+                        .formatted(S3Server.ACCESS_KEY_ID, S3Server.SECRET_ACCESS_KEY);
+        Path kit = work.resolve("prod.kit");
+        try (var gateway = S3Server.startBelow(work.resolve("s3"), "/storage/v1");
+                var etcd =
+                        ExternalEtcd.start(
+                                "3.6.16", work.resolve("etcd"), 1, ExternalEtcd.Transport.PLAIN)) {
+            gateway.createBucket("backups");
+            String url = gateway.endpoint() + "/storage/v1";
+            etcd.etcdctl("put", "key", "value");
+
+            run(
+                            keys + "AWS_REGION=eu_1 AWS_ENDPOINT_URL=" + url + "/",
+                            "cluster adopt -c prod --yes --store s3://backups --s3-path-style --endpoints %s --recovery-kit %s"
+                                    .formatted(etcd.urls().getFirst(), kit))
+                    .expect(0);
+
+            assertThat(quorate.stateRoot().resolve("clusters/prod/cluster.yaml"))
+                    .content()
+                    .contains(url, "eu_1");
+            assertThat(kit).content().contains(url, "eu_1");
+            run(keys, "backup now -c prod").expect(0);
+            run(keys, "backup list -c prod --store s3://backups --s3-endpoint " + url).expect(0);
+            run(
+                            keys + "QUORATE_HOME=" + work.resolve("new"),
+                            "restore run --latest --yes --recovery-kit %s --to-file %s"
+                                    .formatted(kit, work.resolve("prod.db")))
+                    .expect(0);
+        }
+    }
+
+    @Test
     void namesVariableThatHoldsTheSetting() throws Exception {
         var command = "backup list --store s3://backups/empty --s3-path-style";
 

@@ -7,7 +7,6 @@ import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.s3.S3Settings.Setting;
 import dev.quorate.certs.Tls;
 import dev.quorate.manager.spec.value.S3Address;
-import dev.quorate.manager.spec.value.S3AddressParser;
 import dev.quorate.net.Urls;
 
 import org.jspecify.annotations.Nullable;
@@ -129,18 +128,11 @@ final class S3Connection implements AutoCloseable {
                                         socketTimeout,
                                         !settings.plaintext() || options.caFile().isPresent()))
                         .overrideConfiguration(configuration());
-        Optional<URI> unusual =
-                settings.endpoint()
-                        .map(url -> URI.create(url.value().strip()))
-                        .filter(url -> !Urls.isStandard(Urls.host(url)));
-        if (unusual.isPresent()) {
-            connectTo(unusual.get(), builder);
-        } else if (options.endpoint().isPresent() || settings.namesProfile()) {
-            // The SDK finds the endpoint of the environment itself, and would prefer it to a
-            // profile's.
-            settings.endpoint()
-                    .ifPresent(
-                            url -> builder.endpointOverride(S3AddressParser.endpoint(url.value())));
+        Optional<URI> endpoint = settings.endpoint().map(url -> URI.create(url.value()));
+        if (endpoint.isPresent() && !Urls.isStandard(Urls.host(endpoint.get()))) {
+            connectTo(endpoint.get(), builder);
+        } else {
+            endpoint.ifPresent(builder::endpointOverride);
         }
         var client = builder.build();
         opened.add(client);

@@ -5,6 +5,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.manager.spec.value.S3Address;
+import dev.quorate.manager.spec.value.S3AddressParser;
 import dev.quorate.net.Urls;
 
 import software.amazon.awssdk.profiles.ProfileFile;
@@ -15,10 +16,14 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// The connection settings of a store and the origin of each. A flag or the spec takes precedence
 /// over a variable, and a variable over the AWS profile, unless the address names the profile.
+///
+/// Each value must be one that a spec may contain, so a connection never uses a setting that the
+/// spec and the recovery kit cannot record.
 record S3Settings(
         S3Address address,
         StoreSettings store,
@@ -31,7 +36,22 @@ record S3Settings(
 
     /// @throws OperatorException if the URL is invalid or contains a user or password
     Optional<Setting> endpoint() {
-        return endpointOf("s3", address.options().endpoint());
+        return endpointOf("s3", address.options().endpoint())
+                .map(found -> recordable(found, S3AddressParser::endpoint));
+    }
+
+    /// Returns a setting as a spec would have it.
+    ///
+    /// @throws OperatorException if a spec must not contain the value
+    private static Setting recordable(Setting setting, Function<String, ?> parser) {
+        try {
+            return new Setting(parser.apply(setting.value().strip()).toString(), setting.origin());
+        } catch (OperatorException invalid) {
+            throw ErrorCode.CONFIG_INVALID.error(
+                    "cannot use %s: %s".formatted(setting.origin(), invalid.problem()),
+                    "Nothing was read or written.",
+                    invalid.remedy());
+        }
     }
 
     /// Checks the URL that the SDK will find for STS. It throws as [#endpoint] does.
@@ -111,21 +131,23 @@ record S3Settings(
 
     Optional<Setting> region() {
         return find(
-                address.options().region(),
-                "--s3-region",
-                "region",
-                inProfile("region"),
-                "AWS_REGION",
-                "AWS_DEFAULT_REGION");
+                        address.options().region(),
+                        "--s3-region",
+                        "region",
+                        inProfile("region"),
+                        "AWS_REGION",
+                        "AWS_DEFAULT_REGION")
+                .map(found -> recordable(found, S3AddressParser::region));
     }
 
     Optional<Setting> caFile() {
         return find(
-                address.options().caFile().map(Path::toString),
-                "--s3-ca",
-                "caFile",
-                inProfile("ca_bundle"),
-                "AWS_CA_BUNDLE");
+                        address.options().caFile().map(Path::toString),
+                        "--s3-ca",
+                        "caFile",
+                        inProfile("ca_bundle"),
+                        "AWS_CA_BUNDLE")
+                .map(found -> recordable(found, S3AddressParser::caFile));
     }
 
     /// Names the origin of the endpoint, or where to set it.

@@ -68,10 +68,21 @@ class S3SettingsTest {
                 .contains("https://s3/v1");
     }
 
+    @Test
+    void refusesSettingsThatASpecCannotRecord() {
+        expectRefusal(
+                settings(Map.of("AWS_ENDPOINT_URL", "http://169.254.169.254"), ""),
+                "cannot use AWS_ENDPOINT_URL:");
+        expectRefusal(settings(Map.of("AWS_REGION", "eu/1"), ""), "cannot use AWS_REGION:");
+        expectRefusal(settings(Map.of("AWS_CA_BUNDLE", "a\tb"), ""), "cannot use AWS_CA_BUNDLE:");
+    }
+
     private static void expectRefusal(S3Settings settings, String origin) {
         assertThatThrownBy(
                         () -> {
                             settings.endpoint();
+                            settings.region();
+                            settings.caFile();
                             settings.checkStsEndpoint();
                             settings.checkRoleUrls();
                         })

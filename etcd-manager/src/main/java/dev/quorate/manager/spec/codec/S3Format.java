@@ -22,16 +22,14 @@ import java.util.Optional;
 /// Declares the key `s3` of a backup store.
 final class S3Format {
     private static final ValueType<URI> ENDPOINT =
-            parsed(
-                            S3AddressParser::endpoint,
-                            "use a scheme, host and port, for example https://s3.example.com:9000")
+            parsed(S3AddressParser::endpoint, "use a URL, for example https://s3.example.com:9000")
                     .pattern("^[Hh][Tt][Tt][Pp][Ss]?://");
 
     private static final ValueType<String> REGION =
             text(
                             unambiguous(S3AddressParser::region),
                             "use a region name, for example eu-central-1")
-                    .pattern("^[A-Za-z0-9][A-Za-z0-9-]{0,62}$");
+                    .pattern("^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$");
 
     private static final ValueType<Path> CA_FILE =
             text(S3Format::caFile, "use the path of a PEM file").pattern("^/");

@@ -34,13 +34,14 @@ public final class S3AddressParser {
 
     private static final Pattern PREFIX = Pattern.compile("[A-Za-z0-9._=/-]+");
 
-    private static final Pattern REGION = Pattern.compile("[A-Za-z0-9][A-Za-z0-9-]{0,62}");
+    private static final Pattern REGION = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,62}");
 
     private static final Pattern METADATA_SERVICE =
             Pattern.compile("169\\.254(\\.\\d{1,3}){2}|\\[fe80:.*|\\[fd00:ec2::254]");
 
     private S3AddressParser() {}
 
+    /// Returns the URL without a trailing slash, so that one server has one spelling.
     public static URI endpoint(String text) {
         var uri = endpointUri(text);
         var scheme = uri.getScheme() == null ? "" : uri.getScheme().toLowerCase(Locale.ROOT);
@@ -57,16 +58,14 @@ public final class S3AddressParser {
         if (Urls.port(uri) == 0 || Urls.port(uri) > PORT_MAX) {
             throw invalidEndpoint("has the invalid port %d".formatted(Urls.port(uri)));
         }
-        if (!uri.getRawPath().isEmpty() && !uri.getRawPath().equals("/")) {
-            throw invalidEndpoint("must not contain a path: " + uri.getRawPath());
-        }
         if (uri.getRawQuery() != null || uri.getRawFragment() != null) {
             throw invalidEndpoint("must not contain a query or fragment");
         }
         if (METADATA_SERVICE.matcher(Urls.host(uri)).matches()) {
             throw invalidEndpoint("is the address of a cloud metadata service");
         }
-        return URI.create(scheme + "://" + uri.getRawAuthority());
+        String path = uri.getRawPath().replaceFirst("/+$", "");
+        return URI.create(scheme + "://" + uri.getRawAuthority() + path);
     }
 
     private static URI endpointUri(String text) {
@@ -81,14 +80,14 @@ public final class S3AddressParser {
     private static OperatorException invalidEndpoint(String what) {
         return invalid(
                 "the S3 endpoint " + what,
-                "use only a scheme, host and port, for example https://s3.example.com:9000");
+                "use only a scheme, host, port and path, for example https://s3.example.com:9000");
     }
 
     public static String region(String region) {
         if (!REGION.matcher(region).matches()) {
             throw invalid(
                     "'%s' is not a valid region name".formatted(Text.printable(region)),
-                    "use letters, digits and hyphens, for example eu-central-1");
+                    "use letters, digits, hyphens, underscores and dots, for example eu-central-1");
         }
         return region;
     }

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 
 /// The S3 settings that override the AWS defaults.
 ///
-/// @param endpoint scheme, host and port only
+/// @param endpoint scheme, host, port and an optional path
 /// @param pathStyle true to put the bucket in the URL path instead of the host name
 /// @param caFile a PEM file of CA certificates to trust instead of the system's
 /// @param profile the AWS profile, which takes precedence over the `AWS_*` variables

@@ -141,7 +141,6 @@ class StoreAddressTest {
                 "https:///path                  | has no host",
                 "https://user:sesame@host       | user or password",
                 "https://user:sesame@ho st      | is not a valid URL",
-                "https://host/bucket            | must not contain a path: /bucket",
                 "https://host?region=x          | query or fragment",
                 "https://host/#x                | query or fragment",
                 "https://host:0                 | has the invalid port 0",
@@ -164,11 +163,22 @@ class StoreAddressTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", " ", "eu/1", "eu_1", "eu 1"})
+    @ValueSource(strings = {"", " ", "eu/1", "eu 1"})
     void rejectsInvalidRegion(String region) {
         assertThatThrownBy(() -> S3Options.parse(NOTHING, Optional.of(region), false, NOTHING))
                 .isInstanceOf(OperatorException.class)
                 .hasMessageContaining("region");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"https://host/storage/v1/s3", "HTTPS://host/storage/v1/s3/"})
+    void keepsThePathOfAnEndpoint(String url) {
+        StoreAddress address =
+                S3Options.parse(Optional.of(url), Optional.of("eu_1"), true, NOTHING)
+                        .address("s3://bucket");
+
+        assertThat(address.arguments()).contains("https://host/storage/v1/s3", "eu_1");
+        assertThat(StoreAddress.fromSettings(address.settings())).isEqualTo(address);
     }
 
     @Test
