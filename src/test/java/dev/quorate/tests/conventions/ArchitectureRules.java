@@ -178,6 +178,21 @@ final class ArchitectureRules {
         rules.put(
                 "packages form no cycles",
                 slices().matching("dev.quorate.(**)").should().beFreeOfCycles());
+        rules.put(
+                "listings leave out foreign files",
+                noClasses()
+                        .that()
+                        .resideInAPackage("dev.quorate.backup..")
+                        .and()
+                        .resideOutsideOfPackage("dev.quorate.backup.store..")
+                        .and()
+                        // An endorsement goes by the signature alone.
+                        .haveNameNotMatching(".*\\.(RepositoryLayout|FencedStore|EndorsementScan)")
+                        .should()
+                        .callMethod(
+                                "dev.quorate.backup.store.BackupStore",
+                                "list",
+                                "java.lang.String"));
         return rules;
     }
 

@@ -53,6 +53,11 @@ class ArchitectureRulesTest {
                             "class Spawner { Object w(java.nio.file.Path p) throws Exception {"
                                     + " return new ProcessBuilder().start(); } }"),
                     planted(
+                            "listings leave out foreign files",
+                            "dev.quorate.backup.Lister",
+                            "class Lister { Object l(dev.quorate.backup.store.BackupStore s)"
+                                    + " throws Exception { return s.list(\"\"); } }"),
+                    planted(
                             "objects are read inside the guard",
                             "dev.quorate.restore.Scan",
                             "class Scan { dev.quorate.backup.kubernetes.DecodedObject o;"
@@ -242,7 +247,8 @@ class ArchitectureRulesTest {
                     planted(
                             "",
                             "dev.quorate.backup.store.BackupStore",
-                            "public interface BackupStore { void delete(); int size(); }"),
+                            "public interface BackupStore { void delete(); int size(); Object"
+                                    + " list(String f); }"),
                     planted(
                             "",
                             "dev.quorate.backup.Cleaner",

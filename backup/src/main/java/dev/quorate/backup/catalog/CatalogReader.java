@@ -43,13 +43,6 @@ public final class CatalogReader {
     /// Limits the orphans and, if no key is trusted, the backups.
     private static final int LISTED_MAX = 1000;
 
-    private static final Set<String> PARTS =
-            Set.of(
-                    RepositoryLayout.MANIFEST,
-                    RepositoryLayout.DATA,
-                    RepositoryLayout.ENCRYPTED_DATA,
-                    RepositoryLayout.HOLD);
-
     private final BackupStore store;
     private final RepositoryLayout layout;
     private final Optional<VerifyingKey> trusted;
@@ -196,7 +189,7 @@ public final class CatalogReader {
     }
 
     private void scan(Consumer<Read> visitor) throws IOException {
-        try (var objects = store.list(layout.snapshots())) {
+        try (var objects = layout.list(store, layout.snapshots())) {
             ConcurrentReads.forEach(objects.gather(folders()), this::read, visitor);
         }
     }
@@ -207,7 +200,6 @@ public final class CatalogReader {
                 ArrayDeque::new,
                 (open, object, downstream) -> {
                     RepositoryLayout.parseBackupKey(object.key(), layout.snapshots())
-                            .filter(place -> PARTS.contains(place.name()))
                             .ifPresent(place -> {
                                 var folder = new BackupFolder(place, new HashMap<>());
                                 if (open.isEmpty()
@@ -226,7 +218,7 @@ public final class CatalogReader {
             List<Read.Usable> backups, SortedSet<StoredObject> drills) throws IOException {
         var names = new HashMap<String, VerificationRecordNames>();
         backups.forEach(read -> names.put(read.folder().name(), new VerificationRecordNames()));
-        try (var objects = store.list(layout.verifications())) {
+        try (var objects = layout.list(store, layout.verifications())) {
             objects.forEach(object -> {
                 if (trusted.isPresent() && layout.drillTime(object.key()).isPresent()) {
                     drills.add(object);

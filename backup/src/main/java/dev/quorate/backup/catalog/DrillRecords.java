@@ -49,7 +49,7 @@ public final class DrillRecords {
     /// @param limit the maximum number to return
     public List<DrillRecord> newest(VerifyingKey trusted, int limit) throws IOException {
         List<ObjectKey> keys;
-        try (var objects = store.list(layout.verifications())) {
+        try (var objects = layout.list(store, layout.verifications())) {
             keys =
                     objects.map(StoredObject::key)
                             .filter(key -> layout.drillTime(key).isPresent())

@@ -60,7 +60,7 @@ public final class Lineages {
         var manifestType =
                 new DocumentScan.Type<>(
                         LineageManifest.class, manifest -> layout.lineage(manifest.lineage()));
-        try (var objects = store.list(layout.lineages())) {
+        try (var objects = layout.list(store, layout.lineages())) {
             for (var listed : (Iterable<StoredObject>) objects::iterator) {
                 try {
                     if (layout.isChoice(listed.key())) {

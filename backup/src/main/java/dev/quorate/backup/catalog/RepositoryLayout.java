@@ -3,14 +3,19 @@ package dev.quorate.backup.catalog;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.SegmentName;
+import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.Sha256;
 
+import java.io.IOException;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// Defines the object keys of one cluster's repository.
 ///
@@ -21,6 +26,43 @@ public record RepositoryLayout(String cluster) {
     static final String ENCRYPTED_DATA = "data.zst.age";
     public static final String HOLD = "hold.json";
     public static final String ACCEPTANCE = "acceptance.json";
+
+    private static final String LINEAGE = LineageId.PATTERN;
+    private static final String TIME = "\\d{8}T\\d{6}\\.\\d{3}Z";
+    private static final String REVISION = "\\d{20}";
+    private static final String BACKUP = LINEAGE + "/" + REVISION + "-" + TIME;
+    private static final String DIGEST = "[0-9a-f]{64}";
+
+    /// The form of each name below the cluster's folder, except those of segments.
+    private static final Pattern NAMES =
+            Pattern.compile(
+                    String.join(
+                            "|",
+                            "(cluster|claim|escrow)\\.json|escrow\\.age|index",
+                            "control-plane/[^/]+/" + TIME + "\\.json",
+                            "successions/" + DIGEST + "\\.json",
+                            "endorsements/" + DIGEST + "-\\d+\\.json",
+                            "(lineages|pruned)/" + LINEAGE + "\\.json",
+                            "lineages/choice-\\d{6,}\\.json",
+                            "snapshots/" + BACKUP + "/(manifest|hold)\\.json",
+                            "snapshots/" + BACKUP + "/data\\.zst(\\.age)?",
+                            "verifications/" + BACKUP + "/(acceptance|[a-z]+-" + TIME + ")\\.json",
+                            "verifications/" + LINEAGE + "/drills/" + TIME + "\\.json",
+                            "matches/" + LINEAGE + "/" + REVISION + "-[0-9a-z]+\\.json",
+                            "gaps/" + LINEAGE + "/" + REVISION + "-" + REVISION + "\\.json"));
+
+    /// Lists the objects in a folder of the repository. A file whose name Quorate never writes,
+    /// such as `Thumbs.db` or an editor's copy, is left out: it is neither data nor damage.
+    public Stream<StoredObject> list(BackupStore store, String folder) throws IOException {
+        return store.list(folder).filter(object -> hasOwnName(object.key()));
+    }
+
+    private boolean hasOwnName(ObjectKey key) {
+        if (key.text().startsWith(log())) {
+            return parseSegmentKey(key, log()).isPresent();
+        }
+        return NAMES.matcher(key.text().substring(cluster.length() + 1)).matches();
+    }
 
     public ObjectKey clusterManifest() {
         return key("cluster.json");

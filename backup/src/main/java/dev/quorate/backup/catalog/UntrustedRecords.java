@@ -29,7 +29,7 @@ public record UntrustedRecords(
     /// @param folder the prefix of all verification records, or a prefix within it
     public List<Unreadable> in(String folder) throws IOException {
         var untrusted = UnusableObjects.ofDocuments();
-        try (var objects = store.list(folder)) {
+        try (var objects = layout.list(store, folder)) {
             ConcurrentReads.forEach(
                     objects.map(StoredObject::key).filter(this::wouldBeRead),
                     key ->

@@ -252,7 +252,7 @@ final class ArchiveCopy {
     /// revisions differently. A segment that another covers is then still needed, because only it
     /// leads to the next.
     private void copyPredecessor(Segment next) throws IOException, InterruptedException {
-        try (var listed = pass.source.list(layout.log(next.lineage()))) {
+        try (var listed = layout.list(pass.source, layout.log(next.lineage()))) {
             for (var object : (Iterable<StoredObject>) listed::iterator) {
                 var place = wanted(object).filter(at -> at.name().last() == next.first() - 1);
                 if (place.isPresent() && covered(place.get())) {

@@ -87,7 +87,7 @@ final class CopyPass {
     }
 
     void listTarget() throws IOException {
-        try (var listed = target.list(layout.cluster() + "/")) {
+        try (var listed = layout.list(target, layout.cluster() + "/")) {
             listed.limit(TARGET_OBJECTS_MAX + 1L)
                     .forEach(at -> present.put(at.key().text(), at.bytes()));
         }
@@ -114,7 +114,7 @@ final class CopyPass {
 
     /// Runs a step for each object in a folder of the source.
     void each(String folder, Step step) throws IOException, InterruptedException {
-        try (var listed = source.list(folder)) {
+        try (var listed = layout.list(source, folder)) {
             for (var object : (Iterable<StoredObject>) listed::iterator) {
                 attempt(object, step);
             }

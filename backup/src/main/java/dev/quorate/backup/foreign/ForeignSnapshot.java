@@ -56,11 +56,13 @@ public record ForeignSnapshot(
 
     /// Unpacks the file if necessary and verifies it. The file itself is only read.
     ///
+    /// @param path the file, or a folder with one snapshot
     /// @throws OperatorException [Failure#MISMATCH] if it is damaged, [Failure#BAD_INPUT] if it is
     ///   not a snapshot
     public static ForeignSnapshot open(
-            Path file, TemporaryDirectory temporary, TransferListener listener)
+            Path path, TemporaryDirectory temporary, TransferListener listener)
             throws IOException, InterruptedException {
+        Path file = SnapshotFolder.resolve(path, listener);
         if (Files.notExists(file)) {
             throw ErrorCode.FILE_NOT_FOUND.error(
                     file + " does not exist",
@@ -71,12 +73,16 @@ public record ForeignSnapshot(
             // Opening a pipe would block until it has a writer.
             if (Files.exists(file) && !Files.isRegularFile(file)) {
                 throw new SnapshotException(
-                        Kind.NOT_A_REGULAR_FILE, 0, "the path is a directory, device or pipe");
+                        Kind.NOT_A_REGULAR_FILE, 0, "the path is a device or pipe");
             }
             var modified =
                     Files.getLastModifiedTime(file).toInstant().truncatedTo(ChronoUnit.MILLIS);
             var unpacked = SnapshotUnpacker.unpack(file, temporary, listener);
             database = unpacked.database();
+            dataDirectory(file)
+                    .map(directory -> directory.resolve("member/wal"))
+                    .filter(Files::isDirectory)
+                    .ifPresent(log -> IgnoredParts.warnOfLog(log, listener));
             listener.started("checking " + file.getFileName(), 0);
             try (var snapshot = SnapshotFile.open(database)) {
                 return switch (snapshot.verify(TrailerRule.OPTIONAL)) {
@@ -166,7 +172,8 @@ public record ForeignSnapshot(
                 && DamagedFile.hasPages(file);
     }
 
-    private static Optional<Path> dataDirectory(Path file) {
+    /// Returns the data directory whose database is this file.
+    static Optional<Path> dataDirectory(Path file) {
         Path path = file.toAbsolutePath().normalize();
         return path.endsWith("member/snap/db")
                 ? Optional.of(path.resolve("../../..").normalize())

@@ -16,7 +16,9 @@ import java.util.regex.Pattern;
 public record LineageId(@JsonValue String text) implements Comparable<LineageId> {
     private static final String IMPORT_PREFIX = "0000000000000000-import";
     private static final int IMPORT_DIGITS = 16;
-    private static final Pattern FORM = Pattern.compile("[0-9a-f]{16}-[0-9a-z]{1,32}");
+    public static final String PATTERN = "[0-9a-f]{16}-[0-9a-z]{1,32}";
+
+    private static final Pattern FORM = Pattern.compile(PATTERN);
 
     /// @throws IllegalArgumentException if the text is not a valid lineage ID
     @JsonCreator(mode = JsonCreator.Mode.DELEGATING)

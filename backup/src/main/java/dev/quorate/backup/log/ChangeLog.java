@@ -134,7 +134,7 @@ public final class ChangeLog {
     private record Listed(StoredObject object, RepositoryLayout.SegmentLocation place) {}
 
     private Stream<Listed> listed(String folder) throws IOException {
-        return store.list(folder)
+        return layout.list(store, folder)
                 .flatMap(object ->
                         RepositoryLayout.parseSegmentKey(object.key(), layout.log())
                                 .map(place -> new Listed(object, place))
@@ -185,7 +185,7 @@ public final class ChangeLog {
             Consumer<Unusable> unusable)
             throws IOException {
         var documents = new ArrayList<T>();
-        try (var objects = store.list(folder)) {
+        try (var objects = layout.list(store, folder)) {
             for (var listed : (Iterable<StoredObject>) objects::iterator) {
                 try {
                     reader.read(listed).ifPresent(documents::add);

@@ -447,7 +447,7 @@ public final class BackupRepository {
                         layout.lineages(),
                         layout.snapshots() + lineage + "/",
                         layout.log(lineage))) {
-            try (var objects = store.list(folder)) {
+            try (var objects = layout.list(store, folder)) {
                 objects.map(StoredObject::key).forEach(visitor);
             }
         }
@@ -798,7 +798,8 @@ public final class BackupRepository {
     public void delete(Manifest manifest) throws IOException {
         store.delete(layout.manifest(manifest.lineage(), manifest.id()));
         store.delete(layout.data(manifest));
-        try (var objects = store.list(layout.verifications(manifest.lineage(), manifest.id()))) {
+        try (var objects =
+                layout.list(store, layout.verifications(manifest.lineage(), manifest.id()))) {
             for (var verification : (Iterable<StoredObject>) objects::iterator) {
                 store.delete(verification.key());
             }

@@ -127,7 +127,7 @@ public record ControlPlaneFiles(BackupStore store, RepositoryLayout layout) {
     public Listing list(VerifyingKey trusted) throws IOException {
         var unread = new UnreadObjects.Collector();
         var versions = new ArrayList<Version>();
-        try (var listed = store.list(layout.controlPlaneFiles())) {
+        try (var listed = layout.list(store, layout.controlPlaneFiles())) {
             for (var object : (Iterable<StoredObject>) listed::iterator) {
                 try {
                     var version =

@@ -113,7 +113,7 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
     /// Returns each wanted signer once, with the predecessors of all its records.
     private List<VerifyingKey> successors(Predicate<VerifyingKey> wanted) throws IOException {
         var successors = new HashMap<VerifyingKey, VerifyingKey>();
-        try (var objects = store.list(layout.successions())) {
+        try (var objects = layout.list(store, layout.successions())) {
             ConcurrentReads.forEach(
                     objects,
                     object -> readableSuccessor(object.key()).filter(wanted),

@@ -306,10 +306,21 @@ class RepositoryCopyTest {
     }
 
     @Test
+    void neitherCopiesNorRejectsFilesWithForeignNames() throws Exception {
+        for (String folder :
+                List.of(LAYOUT.gaps(), LAYOUT.lineages(), LAYOUT.controlPlaneFiles())) {
+            plant(folder + "Thumbs.db", new byte[100]);
+        }
+
+        assertThat(copy().rejected()).isZero();
+        assertThat(content(target).keySet()).noneMatch(key -> key.endsWith("Thumbs.db"));
+    }
+
+    @Test
     void keepsOnlyCountAndFewShortExamplesOfRejectedObjects() throws Exception {
         for (int i = 0; i < 1100; i++) {
             plant(
-                    LAYOUT.gaps() + i,
+                    "%s%s/%020d-%020d.json".formatted(LAYOUT.gaps(), LINEAGE, i, i),
                     ("{\"%s\":1,\"%1$s\":1}".formatted("x".repeat(5000)))
                             .getBytes(StandardCharsets.UTF_8));
         }

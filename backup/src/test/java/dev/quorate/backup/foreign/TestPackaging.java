@@ -64,7 +64,7 @@ public final class TestPackaging {
         return bytes.toByteArray();
     }
 
-    private static byte[] tar(List<Map.Entry<String, byte[]>> entries) throws IOException {
+    public static byte[] tar(List<Map.Entry<String, byte[]>> entries) throws IOException {
         var bytes = new ByteArrayOutputStream();
         try (var out = new TarArchiveOutputStream(bytes)) {
             for (var entry : entries) {

@@ -63,6 +63,29 @@ class PlantedRecordsTest {
     }
 
     @Test
+    void filesWithNamesThatQuorateNeverWritesAreNoDamage() throws Exception {
+        Path repository = root.resolve("store/prod");
+        for (String folder : List.of("lineages", "gaps", "matches", "control-plane/cp1")) {
+            Files.createDirectories(repository.resolve(folder));
+        }
+        List<Path> paths;
+        try (var walk = Files.walk(repository)) {
+            paths = walk.toList();
+        }
+        for (Path path : paths) {
+            if (Files.isDirectory(path)) {
+                Files.writeString(path.resolve("Thumbs.db"), "thumbnails");
+                Files.writeString(path.resolve("notes.json"), "{}");
+            } else {
+                Files.copy(path, path.resolveSibling(path.getFileName() + ".bak"));
+            }
+        }
+
+        assertThat(stored.verify().problems()).isEmpty();
+        assertThat(stored.backups.lineages(stored.key.verifyingKey()).untrusted()).isEmpty();
+    }
+
+    @Test
     void untrustedClusterManifestDoesNotBlockOwnRepository() throws Exception {
         var file = root.resolve("store/prod/cluster.json");
         var ours = GoldenBackup.clusterManifest("uid-1");

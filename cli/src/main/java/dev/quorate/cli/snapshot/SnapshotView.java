@@ -14,7 +14,7 @@ import java.util.List;
 final class SnapshotView {
     static final String FILE_HELP =
             "The output of etcdctl snapshot save or a copy of member/snap/db. May be in a gzip,"
-                    + " zstd, zip or tar file.";
+                    + " zstd, zip or tar file, or in a directory.";
 
     private SnapshotView() {}
 

@@ -3,6 +3,7 @@ package dev.quorate.cli.snapshot;
 import static dev.quorate.backup.foreign.TestPackaging.TEXT;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
@@ -13,6 +14,7 @@ import dev.quorate.cli.Shell;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
@@ -125,9 +127,101 @@ class SnapshotCommandTest {
                         TestPackaging.pack("k0s", TEXT))) {
             snapshot("verify", write(content)).expectRefusal(2, "is not an etcd snapshot");
         }
-        snapshot("verify", directory.toString()).expectRefusal(2, "is a directory");
+        snapshot("verify", directory.toString()).expectRefusal(2, "has no readable etcd snapshot");
         snapshot("verify", directory.resolve("missing").toString())
                 .expectRefusal(5, "does not exist");
+    }
+
+    /// Follows the printed commands until the snapshot is bare.
+    @ParameterizedTest
+    @CsvSource({
+        "xz, xz < db",
+        "age, age-keygen -o IDENTITY_FILE; age -e -i IDENTITY_FILE < db",
+        "age, age-keygen -o IDENTITY_FILE; gzip < db | age -e -a -i IDENTITY_FILE",
+        "xz, tar -cJ db",
+        "xz, xz < db | gzip",
+        "gzip, gzip db; tar -cz db.gz"
+    })
+    void namesAWrapperWithTheCommandThatUnpacksIt(String format, String packing) throws Exception {
+        assumeTrue(shell("command -v " + format) == 0, format + " is not installed");
+        Files.write(directory.resolve("db"), saved());
+        assertThat(shell("(%s) > 'my backup'".formatted(packing))).isZero();
+        Path file = directory.resolve("my backup");
+
+        var result = snapshot("verify", file.toString());
+
+        result.expectRefusal(2, "is in the %s format".formatted(format));
+        while (result.err().contains("umask")) {
+            assertThat(shell(result.err().replaceFirst("(?s).*next:", ""))).isZero();
+            file = Path.of(file + ".unpacked");
+            result = snapshot("verify", file.toString());
+        }
+        assertThat(result.expect(0).out()).contains("revision 15");
+    }
+
+    private int shell(String script) throws Exception {
+        return new ProcessBuilder("sh", "-c", script)
+                .directory(directory.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                .start()
+                .waitFor();
+    }
+
+    @Test
+    void findsTheSnapshotInTheBackupFolderOfOpenShift() throws Exception {
+        Path folder = Files.createDirectory(directory.resolve("backup"));
+        Path file = Files.write(folder.resolve("snapshot_2026-01-02_030405.db"), saved());
+        Files.createSymbolicLink(folder.resolve("the-latest.db"), file);
+        Files.write(
+                folder.resolve("static_kuberesources_2026-01-02_030405.tar.gz"),
+                TestPackaging.gzip(TestPackaging.tar(List.of(Map.entry("pod.yaml", TEXT)))));
+
+        var result = snapshot("verify", folder.toString()).expect(0);
+
+        assertThat(result.out()).contains(file.toString(), "revision 15");
+        assertThat(result.err()).contains("ignored: static_kuberesources_2026-01-02_030405.tar.gz");
+
+        Files.write(folder.resolve("older.gz"), TestPackaging.gzip(saved()));
+        snapshot("verify", folder.toString()).expectRefusal(2, "several snapshots", "older.gz");
+    }
+
+    @Test
+    void namesTheWrapperOfTheOnlyCandidateInAFolder() throws Exception {
+        Files.writeString(directory.resolve("snapshot.age"), "age-encryption.org/v1\n-> X25519 ");
+
+        snapshot("verify", directory.toString()).expectRefusal(2, "snapshot.age", "age -d -i");
+    }
+
+    @Test
+    void saysWhichPartsWithDataAreIgnored() throws Exception {
+        byte[] tar =
+                TestPackaging.tar(
+                        List.of(Map.entry("db", saved()), Map.entry("empty", new byte[0])));
+        byte[] twice = Arrays.copyOf(tar, 2 * tar.length);
+        System.arraycopy(tar, 0, twice, tar.length, tar.length);
+
+        assertThat(warningsAbout(tar)).doesNotContain("ignored");
+        assertThat(warningsAbout(twice)).contains("the data after the end of the tar archive");
+        assertThat(warningsAbout(TestPackaging.pack("k0s", saved())))
+                .contains("ignored: pki/ca.key, k0s.yaml");
+    }
+
+    @Test
+    void saysThatTheLogOfADataDirectoryIsIgnored() throws Exception {
+        Path member = directory.resolve("etcd/member");
+        Files.write(Files.createDirectories(member.resolve("snap")).resolve("db"), copied());
+        Files.write(Files.createDirectories(member.resolve("wal")).resolve("0-0.wal"), TEXT);
+        assertThat(shell("tar -czf etcd.tgz etcd")).isZero();
+
+        for (String input : List.of("etcd.tgz", "etcd", "etcd/member/snap/db")) {
+            assertThat(snapshot("verify", directory.resolve(input).toString()).expect(0).err())
+                    .containsOnlyOnce("the write-ahead log");
+        }
+    }
+
+    private String warningsAbout(byte[] content) throws IOException {
+        return snapshot("verify", write(content)).expect(0).err().replaceAll("\\s+", " ");
     }
 
     @Test

@@ -164,7 +164,8 @@ class SecondaryStoreIT {
         var id = backUp(cluster);
         cluster.scheduled().drills("0 0 29 2 *");
         // An attacker cannot prevent drills with an object that the copy skips.
-        Files.writeString(quorate.stateRoot().resolve("store/prod/lineages/planted.json"), "{}");
+        Files.writeString(
+                quorate.stateRoot().resolve("store/prod/lineages/choice-000009.json"), "{}");
         var daemon = cluster.scheduled().startDaemon();
         cluster.scheduled().awaitArchived("key");
         cluster.awaitCopy();
@@ -308,11 +309,12 @@ class SecondaryStoreIT {
         var trusted = copy + " --trust " + fingerprint();
         SecondaryCluster.run(machine, trusted).expect(0);
         assertThat(cluster.run("backup list -c prod --store file://" + target).out()).contains(id);
-        Files.writeString(quorate.stateRoot().resolve("store/prod/lineages/planted.json"), "{}");
+        Files.writeString(
+                quorate.stateRoot().resolve("store/prod/lineages/choice-000009.json"), "{}");
         assertThat(SecondaryCluster.run(machine, trusted).expect(3).err())
                 .contains(
                         "skipped 1 object",
-                        "planted.json",
+                        "choice-000009.json",
                         "verify -c prod --store %s --all --trust".formatted(source));
     }
 

@@ -19,6 +19,7 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.foreign.ForeignSnapshot;
+import dev.quorate.backup.foreign.SnapshotFolder;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.SignatureStatus;
@@ -292,8 +293,9 @@ public final class SnapshotFileService {
 
     /// Returns the file, or a snapshot rescued from its data directory if it is in one. A member's
     /// database lacks the last acknowledged writes, which are only in its log.
-    private Path withLog(Path file, TemporaryDirectory work, ProgressListener progress)
+    private Path withLog(Path path, TemporaryDirectory work, ProgressListener progress)
             throws IOException, InterruptedException {
+        Path file = StoppedMember.hasData(path) ? path : SnapshotFolder.resolve(path, progress);
         if (StoppedMember.containing(file).isEmpty()) {
             return file;
         }
