@@ -472,9 +472,7 @@ class AdoptedMemberScenariosTest {
                                         EtcdVersion.reported("3.4.23").orElseThrow()),
                 obstacle(
                         "but member etcd1 has",
-                        story -> {
-                            story.node(1).configuredPeerUrl = story.node(3).configuredPeerUrl;
-                        }),
+                        story -> story.node(1).configuredPeerUrl = "https://192.0.2.9:2380"),
                 obstacle(
                         "the kubelet does not start",
                         story -> story.node(1).kubeletRestarts = false));

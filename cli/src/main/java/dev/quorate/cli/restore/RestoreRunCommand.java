@@ -175,8 +175,6 @@ public final class RestoreRunCommand extends TargetCommand {
                                         .orElseGet(() -> "to " + result.file().orElseThrow()),
                                 Text.duration(result.seconds().total())));
         RestoreView.details(result).forEach(terminal::note);
-        RestoreView.warnOfAssumedLeases(
-                result.contents().assumedLeases(), result.cluster(), terminal);
         result.cluster()
                 .ifPresent(name ->
                         terminal.next(
@@ -193,6 +191,8 @@ public final class RestoreRunCommand extends TargetCommand {
                                                                 ? "etcdutl"
                                                                 : "ETCDCTL_API=3 etcdctl",
                                                         ShellText.quoted(file)))));
+        RestoreView.warnOfAssumedLeases(
+                result.contents().assumedLeases(), result.cluster(), terminal);
     }
 
     @Override

@@ -63,10 +63,16 @@ public record NodeIdentity(
                 .orElse(advertisedUrl);
     }
 
-    /// Two addresses are not spellings of one URL. Such an entry may belong to a former machine,
-    /// which can still run the member.
+    /// Returns whether two peer URLs may lead to the same machine. Two different addresses do not:
+    /// the node has moved, and a new member must not get its former address.
+    public static boolean maySpellTheSame(String one, String other) {
+        return one.equals(other) || !HAS_ADDRESS.test(one) || !HAS_ADDRESS.test(other);
+    }
+
+    /// An entry with another address may belong to a former machine, which can still run the
+    /// member.
     private Optional<String> otherSpelling() {
-        return initialUrl.filter(url -> !HAS_ADDRESS.test(url) || !HAS_ADDRESS.test(advertisedUrl));
+        return initialUrl.filter(url -> maySpellTheSame(url, advertisedUrl));
     }
 
     /// Member IDs repeat between clusters, so the cluster ID must match too.

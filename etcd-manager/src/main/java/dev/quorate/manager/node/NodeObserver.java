@@ -102,6 +102,9 @@ public final class NodeObserver {
             }
             String advertised = inspection.facts().get().settings().peerUrl();
             String listed = peerUrls.getOrDefault(host, advertised);
+            if (!NodeIdentity.maySpellTheSame(listed, advertised)) {
+                listed = advertised;
+            }
             if (listed.equals(advertised)) {
                 spellings.remove(host.name());
             } else {

@@ -11,6 +11,7 @@ import dev.quorate.Text;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.node.NodeIdentity;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.KnownMembers;
@@ -234,6 +235,12 @@ public record Nodes(
                         cluster,
                         "etcd on node %s (%s) is not a known member of the cluster"
                                 .formatted(node.name(), url));
+            }
+            if (node instanceof SystemdNode unit
+                    && !NodeIdentity.maySpellTheSame(url, matches.restoredUrl(node))) {
+                throw unit.refusal(
+                        "its --initial-advertise-peer-urls is %s, but its member has %s"
+                                .formatted(url, matches.restoredUrl(node)));
             }
             if (node instanceof SystemdNode unit
                     && own.filter(member -> member.peerUrls().size() > 1).isPresent()) {

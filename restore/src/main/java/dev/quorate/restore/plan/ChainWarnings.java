@@ -138,12 +138,10 @@ final class ChainWarnings {
     private static void replaced(
             RestorableCatalog catalog, RestoreChain chain, List<String> warnings) {
         var keys = chain.base().manifest().keys();
-        var restored = SnapshotStats.of(chain.base().manifest());
         catalog.selectableWindow().newest().stream()
                 .dropWhile(range -> !range.lineage().equals(chain.lineage()))
                 .skip(1)
-                .filter(before ->
-                        restored.lostHalfOf(SnapshotStats.of(lastBackup(catalog, before))))
+                .filter(before -> hasLostHalf(chain.base().manifest(), lastBackup(catalog, before)))
                 .findFirst()
                 .ifPresent(before ->
                         warnings.add(
@@ -154,6 +152,15 @@ final class ChainWarnings {
                                                 Text.time(before.until()),
                                                 before.lineage(),
                                                 before.last())));
+    }
+
+    /// Compares the keys without a lease, or all keys if a backup lacks that count.
+    private static boolean hasLostHalf(Manifest restored, Manifest before) {
+        if (restored.keyspace().keysWithoutLease().isEmpty()
+                || before.keyspace().keysWithoutLease().isEmpty()) {
+            return restored.keys() < before.keys() / 2;
+        }
+        return SnapshotStats.of(restored).lostHalfOf(SnapshotStats.of(before));
     }
 
     private static Manifest lastBackup(RestorableCatalog catalog, Range range) {

@@ -349,6 +349,15 @@ class NodesTest {
     }
 
     @Test
+    void refusesAUnitWithAnotherAddressThanItsMember() throws IOException {
+        EtcdNode moved = unit(1, settings("etcd1", peerUrl(9)));
+        Matches matches = match(nodes(moved), voters(1), Map.of(moved, dataOf(1, 7)));
+
+        assertThatThrownBy(() -> nodes(moved).requireMembers(voters(1), matches, true))
+                .hasMessageContaining("is %s, but its member has %s", peerUrl(9), peerUrl(1));
+    }
+
+    @Test
     void findsAUnitsMemberByItsDataAndKeepsItsPeerUrl() throws Exception {
         EtcdNode unit = unit(1, settings("etcd1", "https://h1.example.com:2380"));
         Nodes nodes = nodes(unit);

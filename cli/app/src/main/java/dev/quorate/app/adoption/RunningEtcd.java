@@ -21,7 +21,7 @@ record RunningEtcd(MachineFiles files, Path root, long pid, List<String> command
     private static final long FIRST_LOGIN_UID = 1000;
 
     private static final Pattern UNIT =
-            Pattern.compile("(?m):(?:/[^/\\n]+\\.slice)+/([\\w@:.-]+\\.service)$");
+            Pattern.compile("(?m)^\\d+:[^:\\n]*:(?:/[^/\\n]+\\.slice)+/([\\w@:.-]+\\.service)$");
     private static final Pattern PARENT = Pattern.compile("(?m)^PPid:\\s+(\\d+)");
     private static final Pattern UID = Pattern.compile("(?m)^Uid:\\s+(\\d+)");
 
@@ -82,7 +82,10 @@ record RunningEtcd(MachineFiles files, Path root, long pid, List<String> command
     /// it is no evidence, because root also starts users' cron jobs and tenants' pods.
     private boolean isMainPid() throws IOException {
         Optional<String> unit = controlGroup();
-        return unit.isPresent() && files.mainPid(unit.get()).equals("MainPID=" + pid);
+        // A user controls the main process of user@UID.service, which is that user's own systemd.
+        return unit.isPresent()
+                && !unit.get().startsWith("user@")
+                && files.mainPid(unit.get()).equals("MainPID=" + pid);
     }
 
     /// Reads the real user ID. The owner of `/proc/PID` can be root for any process.

@@ -72,7 +72,7 @@ class EtcdDiscoveryTest {
                         "/bin/systemctl",
                         """
                         #!/bin/sh
-                        case $* in *' etcd.service') echo MainPID=812 ;; *) echo MainPID=81 ;; esac
+                        case $* in *' etcd.service' | *' user@'*) echo MainPID=812 ;; *) echo MainPID=81 ;; esac
                         """);
         assertThat(systemctl.toFile().setExecutable(true)).isTrue();
         var discovery =
@@ -82,6 +82,8 @@ class EtcdDiscoveryTest {
         for (String group :
                 List.of(
                         "system.slice/cron.service",
+                        "user.slice/user-54321.slice/user@54321.service",
+                        "user.slice/user-54321.slice/user@54321.service/a:/x.slice/etcd.service",
                         "user.slice/user-54321.slice/user@54321.service/app.slice/etcd.service",
                         "kubepods.slice/cri-containerd-1.scope")) {
             write("/proc/812/cgroup", "0::/" + group + "\n");
