@@ -21,13 +21,14 @@
     <!-- In dependency order: each module may use the modules above it. -->
     <modules>
         <module>certs/base</module>
-        <module>certs</module>
-        <module>etcd-manager</module>
-        <module>backup</module>
-        <module>restore</module>
-        <module>cli/app</module>
+        <module>certs/pki</module>
+        <module>etcd-manager/core</module>
+        <module>backup/core</module>
+        <module>restore/core</module>
+        <module>cli/services</module>
         <module>cli/daemon</module>
-        <module>cli</module>
+        <module>cli/commands</module>
+        <module>cli/dist</module>
         <module>src/test</module>
     </modules>
 
@@ -396,8 +397,7 @@
                     <artifactId>maven-failsafe-plugin</artifactId>
                     <version>3.5.6</version>
                     <configuration>
-                        <!-- These tests mostly wait, so several forks finish sooner. With more than one fork, Maven
-                             itself must run on the JDK that the tests are compiled for. -->
+                        <!-- These tests mostly wait, so several forks finish sooner. -->
                         <forkCount>${tests.forks}</forkCount>
                         <argLine>${test.jvm.arguments}</argLine>
                         <trimStackTrace>false</trimStackTrace>
@@ -461,21 +461,6 @@
         <plugins>
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
-                <artifactId>maven-toolchains-plugin</artifactId>
-                <version>3.2.0</version>
-                <executions>
-                    <execution>
-                        <goals>
-                            <goal>select-jdk-toolchain</goal>
-                        </goals>
-                        <configuration>
-                            <version>[25,26)</version>
-                        </configuration>
-                    </execution>
-                </executions>
-            </plugin>
-            <plugin>
-                <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-enforcer-plugin</artifactId>
                 <version>3.6.3</version>
                 <executions>
@@ -488,6 +473,10 @@
                                 <requireMavenVersion>
                                     <version>[3.8.7,)</version>
                                 </requireMavenVersion>
+                                <requireJavaVersion>
+                                    <version>[25,26)</version>
+                                    <message>Maven runs on Java ${java.version}, but must run on JDK 25. Set JAVA_HOME to a JDK 25, or use cli/bin/quorate or src/test/run, which find one.</message>
+                                </requireJavaVersion>
                                 <banDuplicatePomDependencyVersions/>
                                 <requireUpperBoundDeps/>
                             </rules>
@@ -529,42 +518,6 @@
                         </executions>
                     </plugin>
                 </plugins>
-            </build>
-        </profile>
-        <profile>
-            <!-- Error Prone needs access to javac's internals, which .mvn/jvm.config grants to Maven's JVM. If that
-                 JVM is not JDK 25, each module is compiled in a forked process, which takes 50% longer. -->
-            <id>forked-compiler</id>
-            <activation>
-                <jdk>!25</jdk>
-                <property>
-                    <name>!quick</name>
-                </property>
-            </activation>
-            <build>
-                <pluginManagement>
-                    <plugins>
-                        <plugin>
-                            <groupId>org.apache.maven.plugins</groupId>
-                            <artifactId>maven-compiler-plugin</artifactId>
-                            <configuration>
-                                <fork>true</fork>
-                                <compilerArgs combine.children="append">
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                                    <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                                    <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
-                                </compilerArgs>
-                            </configuration>
-                        </plugin>
-                    </plugins>
-                </pluginManagement>
             </build>
         </profile>
         <profile>

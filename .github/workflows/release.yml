@@ -28,7 +28,7 @@ jobs:
         env:
           MAINTAINER: ${{ vars.RELEASE_MAINTAINER }}
           IMAGE: ${{ vars.IMAGE_REPOSITORY || 'localhost/quorate' }}
-        run: cli/src/dist/release "-Drelease.maintainer=$MAINTAINER" "-Drelease.url=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" "-Dimage.repository=$IMAGE"
+        run: cli/dist/src/release "-Drelease.maintainer=$MAINTAINER" "-Drelease.url=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" "-Dimage.repository=$IMAGE"
       - name: Check that the tag matches the version
         run: ls "target/release/quorate-${GITHUB_REF_NAME#v}-chart.tgz"
       - uses: actions/upload-artifact@v4

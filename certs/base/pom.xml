@@ -9,8 +9,8 @@
         <relativePath>../../pom.xml</relativePath>
     </parent>
 
-    <artifactId>quorate-base</artifactId>
-    <name>Quorate: base</name>
+    <artifactId>quorate-certs-base</artifactId>
+    <name>Quorate: certs/base</name>
     <description>Errors and their remedies, text, time and durable files.</description>
 
     <dependencies>
@@ -20,4 +20,21 @@
             <artifactId>jackson-annotations</artifactId>
         </dependency>
     </dependencies>
+
+    <build>
+        <plugins>
+            <plugin>
+                <!-- Publishes Checkout, with which the tests of other modules find their files. -->
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-jar-plugin</artifactId>
+                <executions>
+                    <execution>
+                        <goals>
+                            <goal>test-jar</goal>
+                        </goals>
+                    </execution>
+                </executions>
+            </plugin>
+        </plugins>
+    </build>
 </project>

@@ -9,14 +9,14 @@
         <relativePath>../../pom.xml</relativePath>
     </parent>
 
-    <artifactId>quorate-daemon</artifactId>
-    <name>Quorate: daemon</name>
+    <artifactId>quorate-cli-daemon</artifactId>
+    <name>Quorate: cli/daemon</name>
     <description>The daemon, with its metrics, HTTP API and dashboard.</description>
 
     <dependencies>
         <dependency>
             <groupId>dev.quorate</groupId>
-            <artifactId>quorate-app</artifactId>
+            <artifactId>quorate-cli-services</artifactId>
             <version>${project.version}</version>
         </dependency>
         <!-- Forwards java.util.logging, which gRPC and the JDK use, to the daemon's log. -->
@@ -111,10 +111,17 @@
                 </property>
             </activation>
             <dependencies>
+                <dependency>
+                    <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-certs-base</artifactId>
+                    <version>${project.version}</version>
+                    <type>test-jar</type>
+                    <scope>test</scope>
+                </dependency>
                 <!-- Ports for tests. -->
                 <dependency>
                     <groupId>dev.quorate</groupId>
-                    <artifactId>quorate-etcd-manager</artifactId>
+                    <artifactId>quorate-etcd-manager-core</artifactId>
                     <version>${project.version}</version>
                     <type>test-jar</type>
                     <scope>test</scope>
@@ -122,7 +129,7 @@
                 <!-- The state directory for tests. -->
                 <dependency>
                     <groupId>dev.quorate</groupId>
-                    <artifactId>quorate-app</artifactId>
+                    <artifactId>quorate-cli-services</artifactId>
                     <version>${project.version}</version>
                     <type>test-jar</type>
                     <scope>test</scope>

@@ -14,7 +14,6 @@
     <description>Tests against real etcd, S3 and the command line, and checks of the project conventions.</description>
 
     <properties>
-        <repository.root>${project.basedir}/../..</repository.root>
         <tests.order>reversealphabetical</tests.order>
         <!-- google-java-format uses the compiler's own parser. -->
         <formatter.jvm.arguments>
@@ -31,8 +30,15 @@
     <dependencies>
         <dependency>
             <groupId>dev.quorate</groupId>
-            <artifactId>quorate-cli</artifactId>
+            <artifactId>quorate-cli-commands</artifactId>
             <version>${project.version}</version>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-certs-base</artifactId>
+            <version>${project.version}</version>
+            <type>test-jar</type>
             <scope>test</scope>
         </dependency>
         <!-- Formatting is checked by a test, because a plugin would parse with Maven's JDK, which may be older. -->
@@ -85,7 +91,7 @@
         <!-- The simulation's model of etcd, which is compared with real etcd. -->
         <dependency>
             <groupId>dev.quorate</groupId>
-            <artifactId>quorate-etcd-manager</artifactId>
+            <artifactId>quorate-etcd-manager-core</artifactId>
             <version>${project.version}</version>
             <type>test-jar</type>
             <scope>test</scope>
@@ -93,7 +99,7 @@
         <!-- The backup store contract test, which runs against S3 here. -->
         <dependency>
             <groupId>dev.quorate</groupId>
-            <artifactId>quorate-backup</artifactId>
+            <artifactId>quorate-backup-core</artifactId>
             <version>${project.version}</version>
             <type>test-jar</type>
             <scope>test</scope>
@@ -114,7 +120,6 @@
                 <configuration>
                     <argLine>${test.jvm.arguments} ${unit.jvm.arguments} ${formatter.jvm.arguments}</argLine>
                     <systemPropertyVariables>
-                        <quorate.root>${repository.root}</quorate.root>
                         <format>${format}</format>
                     </systemPropertyVariables>
                 </configuration>
@@ -139,9 +144,6 @@
                         <QUORATE_STARTUP_CACHE>off</QUORATE_STARTUP_CACHE>
                         <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
                     </environmentVariables>
-                    <systemPropertyVariables>
-                        <quorate.root>${repository.root}</quorate.root>
-                    </systemPropertyVariables>
                 </configuration>
             </plugin>
             <plugin>
@@ -230,42 +232,42 @@
             <dependencies>
                 <dependency>
                     <groupId>dev.quorate</groupId>
-                    <artifactId>quorate-base</artifactId>
+                    <artifactId>quorate-certs-base</artifactId>
                     <version>${project.version}</version>
                 </dependency>
                 <dependency>
                     <groupId>dev.quorate</groupId>
-                    <artifactId>quorate-certs</artifactId>
+                    <artifactId>quorate-certs-pki</artifactId>
                     <version>${project.version}</version>
                 </dependency>
                 <dependency>
                     <groupId>dev.quorate</groupId>
-                    <artifactId>quorate-etcd-manager</artifactId>
+                    <artifactId>quorate-etcd-manager-core</artifactId>
                     <version>${project.version}</version>
                 </dependency>
                 <dependency>
                     <groupId>dev.quorate</groupId>
-                    <artifactId>quorate-backup</artifactId>
+                    <artifactId>quorate-backup-core</artifactId>
                     <version>${project.version}</version>
                 </dependency>
                 <dependency>
                     <groupId>dev.quorate</groupId>
-                    <artifactId>quorate-restore</artifactId>
+                    <artifactId>quorate-restore-core</artifactId>
                     <version>${project.version}</version>
                 </dependency>
                 <dependency>
                     <groupId>dev.quorate</groupId>
-                    <artifactId>quorate-app</artifactId>
+                    <artifactId>quorate-cli-services</artifactId>
                     <version>${project.version}</version>
                 </dependency>
                 <dependency>
                     <groupId>dev.quorate</groupId>
-                    <artifactId>quorate-daemon</artifactId>
+                    <artifactId>quorate-cli-daemon</artifactId>
                     <version>${project.version}</version>
                 </dependency>
                 <dependency>
                     <groupId>dev.quorate</groupId>
-                    <artifactId>quorate-cli</artifactId>
+                    <artifactId>quorate-cli-commands</artifactId>
                     <version>${project.version}</version>
                 </dependency>
             </dependencies>

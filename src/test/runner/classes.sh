@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Selects test classes for src/test/run. A list has one fully qualified name in each line.
 
-TEST_SOURCES=(./*/src/test/java ./cli/*/src/test/java ./certs/base/src/test/java ./src/test/java)
+TEST_SOURCES=(./*/*/src/test/java ./src/test/java)
 
 # Reads the paths of source files, and prints those that are test classes.
 class_names() {

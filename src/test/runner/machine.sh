@@ -23,9 +23,6 @@ find_build_tools() {
     if ! command -v mvn >/dev/null && ! install_package maven; then
         refuse "Maven 3.8.7 or newer is missing: apt-get install maven, or https://maven.apache.org/download.cgi"
     fi
-    # Maven's toolchain plugin looks for JDKs in variables of this form.
-    export JAVA25_HOME=$java_home
-    # With several forks, Maven loads the test classes itself, so it must run on JDK 25 too.
     export JAVA_HOME=$java_home
 }
 

@@ -118,21 +118,21 @@ maven_errors() {
 
 has_new_classes() {
     [ ! -e "$BUILT" ] ||
-        [ -n "$(find {./*,cli/*,certs/base,src/test}/target/{classes,test-classes} -name '*.class' -newer "$BUILT" -print -quit 2>/dev/null)" ]
+        [ -n "$(find ./*/*/target/{classes,test-classes} -name '*.class' -newer "$BUILT" -print -quit 2>/dev/null)" ]
 }
 
 discard_test_classes() {
-    rm -rf {./*,cli/*,certs/base,src/test}/target/{test-classes,maven-status/maven-compiler-plugin/testCompile}
+    rm -rf ./*/*/target/{test-classes,maven-status/maven-compiler-plugin/testCompile}
 }
 
 discard_classes() {
-    rm -rf {./*,cli/*,certs/base,src/test}/target/{classes,test-classes,maven-status} cli/target/lib/.stamp "$UNCHECKED"
+    rm -rf ./*/*/target/{classes,test-classes,maven-status} cli/dist/target/lib/.stamp "$UNCHECKED"
 }
 
 jar_is_current() {
-    local stamp=cli/target/lib/.stamp
-    [ -e "$stamp" ] && [ -e cli/target/lib/quorate.jar ] &&
-        [ -z "$(find pom.xml {./*,cli/*,certs/base}/{pom.xml,src/main} -newer "$stamp" -print -quit 2>/dev/null)" ]
+    local stamp=cli/dist/target/lib/.stamp
+    [ -e "$stamp" ] && [ -e cli/dist/target/lib/quorate.jar ] &&
+        [ -z "$(find pom.xml ./*/*/{pom.xml,src/main} -newer "$stamp" -print -quit 2>/dev/null)" ]
 }
 
 # Builds the jar unless it is current. $1 is "checked", or "quick" to leave out Error Prone.
@@ -152,7 +152,7 @@ build() {
     fi
     say "Building Quorate and its tests"
     # A running daemon may have the jar open, so the build must not overwrite it.
-    rm -f cli/target/lib/quorate.jar
+    rm -f cli/dist/target/lib/quorate.jar
     # This build runs long enough to benefit from C2, which .mvn/jvm.config disables.
     if ! MAVEN_OPTS="-XX:TieredStopAtLevel=4 -XX:+UseParallelGC -Xmx2g ${MAVEN_OPTS:-}" maven 0 package -DskipTests; then
         printf '\n%s\n\nFAILED: the build has errors. See %s\n' "$(maven_errors)" "$log"

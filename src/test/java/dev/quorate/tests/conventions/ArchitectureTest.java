@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -95,7 +96,7 @@ class ArchitectureTest {
         var inScript = Pattern.compile(String.join("|", "\\b3\\.[\\d\\[]", inPattern, flag));
         var commentOrDrawing = Pattern.compile("\\s*(//|#|<path ).*");
         var files = new HashSet<String>();
-        for (String module : Repository.MODULES.keySet()) {
+        for (String module : Repository.MODULES) {
             for (String suffix : List.of(".java", ".sh", ".jte")) {
                 for (Path file : Repository.current().files(module + "/src/main", suffix)) {
                     if (Files.readAllLines(file).stream()
@@ -120,7 +121,7 @@ class ArchitectureTest {
         var cast = "\\(" + kind + "\\)(?!\\s*ClusterSpec\\.super)\\s*[\\w(]";
         var pattern = Pattern.compile(question + "|" + cast);
         var files = new HashSet<String>();
-        for (String module : Repository.MODULES.keySet()) {
+        for (String module : Repository.MODULES) {
             for (Path file : Repository.current().files(module + "/src/main", ".java")) {
                 if (pattern.matcher(Files.readString(file)).find()) {
                     files.add(String.valueOf(file.getFileName()));
@@ -194,7 +195,7 @@ class ArchitectureTest {
                 Pattern.compile(
                         "\\bString>?\\s+\\w*([cC]lusterId|[iI]ncarnation|[lL]ineage(Id)?)s?\\s*[,;=:)]");
         var files = new HashSet<String>();
-        for (String module : Repository.MODULES.keySet()) {
+        for (String module : Repository.MODULES) {
             for (Path file : Repository.current().files(module + "/src/main", ".java")) {
                 if (declaration.matcher(Files.readString(file)).find()) {
                     files.add(String.valueOf(file.getFileName()));
@@ -226,19 +227,19 @@ class ArchitectureTest {
         ArchitectureRules.named(rule).check(everything);
     }
 
+    /// Package-private access must not cross a module, and a package name must lead to one place.
     @Test
-    void eachModuleContainsOnlyItsOwnPackages() {
+    void eachPackageIsInOneModule() {
         var repository = Repository.current();
-        Repository.MODULES.forEach((module, packages) ->
-                assertThat(repository.files(module + "/src/main/java", ".java"))
-                        .as("sources of " + module)
-                        .isNotEmpty()
-                        .allSatisfy(source ->
-                                assertThat(Repository.read(source))
-                                        .containsPattern(
-                                                "(?m)^package dev\\.quorate"
-                                                        + packages
-                                                        + "(\\.\\w+)*;")));
+        var packages = new ArrayList<String>();
+        for (String module : Repository.MODULES) {
+            repository.files(module + "/src/main/java", ".java").stream()
+                    .map(source -> repository.relative(source).replaceAll(".*/java/|/[^/]*$", ""))
+                    .distinct()
+                    .forEach(packages::add);
+        }
+
+        assertThat(packages).hasSizeGreaterThan(100).doesNotHaveDuplicates();
     }
 
     /// A renamed method would otherwise drop out of the analysis unnoticed.

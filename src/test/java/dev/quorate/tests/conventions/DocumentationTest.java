@@ -218,7 +218,7 @@ class DocumentationTest {
 
     /// Returns the main packages, except the root package.
     private Set<String> packages() {
-        return Repository.MODULES.keySet().stream()
+        return Repository.MODULES.stream()
                 .flatMap(module -> repository.files(module + "/src/main/java", ".java").stream())
                 .map(this::packageOf)
                 .filter(name -> !name.equals("dev.quorate"))
@@ -237,7 +237,7 @@ class DocumentationTest {
                 Stream.of("cli/bin/quorate", "src/test/run", ".ci/run")
                         .map(repository.root()::resolve);
         Stream<Path> poms =
-                Stream.concat(Repository.MODULES.keySet().stream(), Stream.of(".", "src/test"))
+                Stream.concat(Repository.MODULES.stream(), Stream.of(".", "src/test"))
                         .map(module -> repository.root().resolve(module).resolve("pom.xml"));
         return Stream.of(repository.sources().stream(), scripts, poms, pages().stream())
                 .flatMap(files -> files)

@@ -20,8 +20,9 @@ class ProgressFormatTest {
     void servicesReportUnformattedMessages() {
         var repository = Repository.current();
         var services =
-                Repository.MODULES.keySet().stream()
-                        .filter(module -> !module.equals("cli") && !module.equals("cli/daemon"))
+                Repository.MODULES.stream()
+                        .filter(module ->
+                                !module.equals("cli/commands") && !module.equals("cli/daemon"))
                         .flatMap(module ->
                                 repository.files(module + "/src/main/java", ".java").stream())
                         .toList();

@@ -1,35 +1,18 @@
 package dev.quorate.tests.conventions;
 
+import dev.quorate.Checkout;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 
 /// Gives tests access to the modules, sources and class files of the checkout.
 final class Repository {
-    /// Maps each module's directory to a pattern for its package names after `dev.quorate`.
-    static final Map<String, String> MODULES =
-            Map.of(
-                    "certs/base",
-                    "(\\.io|\\.net|(?=;))",
-                    "certs",
-                    "\\.certs",
-                    "etcd-manager",
-                    "\\.manager",
-                    "backup",
-                    "\\.backup",
-                    "restore",
-                    "\\.restore",
-                    "cli/app",
-                    "\\.app",
-                    "cli/daemon",
-                    "\\.(web|daemon)",
-                    "cli",
-                    "\\.cli");
+    /// The directories of the product's modules, in build order.
+    static final List<String> MODULES = Checkout.modules();
 
     private static final String TESTS = "src/test";
 
@@ -39,13 +22,8 @@ final class Repository {
         this.root = root;
     }
 
-    /// Returns the checkout in the system property `quorate.root`, which the build sets.
     static Repository current() {
-        String root =
-                Objects.requireNonNull(
-                        System.getProperty("quorate.root"),
-                        "run through Maven, which sets -Dquorate.root");
-        return new Repository(Path.of(root).toAbsolutePath().normalize());
+        return new Repository(Checkout.ROOT);
     }
 
     Path root() {
@@ -60,7 +38,7 @@ final class Repository {
     /// Returns the main class directories. Fails if a module was not compiled, because rules would
     /// then pass without checking it.
     List<Path> mainClasses() {
-        return MODULES.keySet().stream()
+        return MODULES.stream()
                 .filter(module -> hasSources(module, "src/main/java"))
                 .map(module -> compiled(module, "target/classes"))
                 .toList();
@@ -68,7 +46,7 @@ final class Repository {
 
     /// Returns the test class directories that exist. A partial build may omit some.
     List<Path> testClasses() {
-        return Stream.concat(MODULES.keySet().stream(), Stream.of(TESTS))
+        return Stream.concat(MODULES.stream(), Stream.of(TESTS))
                 .map(module -> root.resolve(module).resolve("target/test-classes"))
                 .filter(Files::isDirectory)
                 .toList();
@@ -94,7 +72,7 @@ final class Repository {
 
     private Stream<Path> sourceRoots() {
         Stream<Path> ofModules =
-                MODULES.keySet().stream()
+                MODULES.stream()
                         .flatMap(module ->
                                 Stream.of("main", "test")
                                         .map(kind -> module + "/src/" + kind + "/java"))

@@ -59,7 +59,7 @@ class RootScriptsTest {
     private static final Pattern VARIABLE = Pattern.compile("\\$\\{?(\\w+|@)");
 
     private static Stream<Path> mainFiles(String suffix) {
-        return Repository.MODULES.keySet().stream()
+        return Repository.MODULES.stream()
                 .flatMap(module ->
                         Repository.current().files(module + "/src/main", suffix).stream());
     }

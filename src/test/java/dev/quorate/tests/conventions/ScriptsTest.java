@@ -98,6 +98,6 @@ class ScriptsTest {
                 .singleElement()
                 .asString()
                 .contains("--detach-sign")
-                .doesNotContain("actions/checkout", "setup-java", "cli/src/dist");
+                .doesNotContain("actions/checkout", "setup-java", "cli/dist/src");
     }
 }

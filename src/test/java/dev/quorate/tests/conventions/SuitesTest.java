@@ -119,7 +119,7 @@ class SuitesTest {
 
     private Set<String> suites() {
         var suites = new TreeSet<String>();
-        for (var module : Repository.MODULES.keySet()) {
+        for (var module : Repository.MODULES) {
             suites.add(Path.of(module).getFileName().toString());
         }
         for (var source : repository.files("src/test/java", ".java")) {

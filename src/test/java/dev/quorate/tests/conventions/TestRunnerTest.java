@@ -74,9 +74,9 @@ class TestRunnerTest {
         write("src/test/etcd-versions", "");
         write("src/test/failed-seeds", "");
         write("docs/reports/full.md", "");
-        write("certs/src/test/java/dev/quorate/certs/KeyTest.java", "");
+        write("certs/pki/src/test/java/dev/quorate/certs/KeyTest.java", "");
         write("certs/base/src/test/java/dev/quorate/Fixture.java", "");
-        write("cli/app/src/test/java/dev/quorate/app/SweepTest.java", "@Tag(\"sampled\")");
+        write("cli/services/src/test/java/dev/quorate/app/SweepTest.java", "@Tag(\"sampled\")");
         write(
                 "src/test/java/dev/quorate/tests/local/repair/JourneyIT.java",
                 "@Tag(\"journey\")\n@Tag(\"smoke\")");
@@ -113,12 +113,12 @@ class TestRunnerTest {
 
     @Test
     void onlyTheTierCheckRebuildsWhatTheLauncherHasBuilt() throws Exception {
-        Path built = checkout.resolve("certs/target/classes/Key.class");
+        Path built = checkout.resolve("certs/pki/target/classes/Key.class");
         for (String file :
                 List.of(
-                        "certs/target/classes/Key.class",
-                        "cli/target/lib/quorate.jar",
-                        "cli/target/lib/.stamp")) {
+                        "certs/pki/target/classes/Key.class",
+                        "cli/dist/target/lib/quorate.jar",
+                        "cli/dist/target/lib/.stamp")) {
             write(file, "");
         }
 
@@ -276,7 +276,7 @@ class TestRunnerTest {
         write("FaultIT", "passes");
         write("KeyTest", "passes");
 
-        write("certs/src/test/java/dev/quorate/certs/AddedTest.java", "");
+        write("certs/pki/src/test/java/dev/quorate/certs/AddedTest.java", "");
 
         run("again").expect(0);
 

@@ -94,7 +94,7 @@ class TroubleshootingPagesTest {
     void everyPrometheusRuleLinksToAnEntry(String name) throws IOException {
         String file =
                 Files.readString(
-                        Guide.ROOT.resolve("cli/src/dist/monitoring/" + name + ".rules.yml"));
+                        Guide.ROOT.resolve("cli/dist/src/monitoring/" + name + ".rules.yml"));
         Set<String> entries = DocumentationTest.anchors(Guide.read(CONDITIONS).text());
 
         assertThat(Stream.of(file.split("- alert: ")).skip(1))

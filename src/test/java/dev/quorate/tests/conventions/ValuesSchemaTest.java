@@ -19,7 +19,7 @@ class ValuesSchemaTest {
     private static final JsonMapper JSON = new JsonMapper();
 
     private final Path root = Repository.current().root();
-    private final Path chart = root.resolve("cli/src/dist/helm/quorate");
+    private final Path chart = root.resolve("cli/dist/src/helm/quorate");
 
     /// After a change of the spec, rewrite the file with `-Dformat=apply`.
     @Test

@@ -2,6 +2,7 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Checkout;
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.tests.support.CommandRun;
@@ -160,7 +161,7 @@ class OutageScreensTest {
                         .replace(deployment.root.toString(), Deployment.SHOWN_ROOT)
                         .replaceAll("paused by \\S+", "paused by root");
 
-        Path file = Path.of(System.getProperty("quorate.root"), "src/test/outages", name + ".txt");
+        Path file = Checkout.file("src/test/outages/" + name + ".txt");
         if ("apply".equals(System.getProperty("format"))) {
             Files.writeString(file, screen);
         }

@@ -2,6 +2,7 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.Checkout;
 import dev.quorate.manager.simulation.PlantedSource;
 import dev.quorate.manager.simulation.Violation;
 
@@ -24,13 +25,10 @@ class PlantedServiceBugsTest {
         }
 
         Path source() {
-            String directory = "cli/app/src/main/java/dev/quorate/app";
             if (file.startsWith("plan/")) {
-                directory = "etcd-manager/src/main/java/dev/quorate/manager";
-            } else if (file.startsWith("history/")) {
-                directory = "backup/src/main/java/dev/quorate/backup";
+                return Checkout.source("manager/" + file);
             }
-            return Path.of(System.getProperty("quorate.root"), directory, file + ".java");
+            return Checkout.source((inService() ? "app/" : "backup/") + file);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.quorate.tests.support;
 
+import dev.quorate.Checkout;
 import dev.quorate.manager.simulation.TestTier;
 
 import java.io.IOException;
@@ -66,7 +67,7 @@ public record EtcdTestBinaries(String version, Path directory) {
 
     /// Reads the list from which `src/test/run` installs.
     private static List<String> versionsOf(String tiers) {
-        var file = Path.of(System.getProperty("quorate.root"), "src/test/etcd-versions");
+        var file = Checkout.file("src/test/etcd-versions");
         try {
             return Files.readAllLines(file).stream()
                     .filter(line -> line.matches("[0-9.]+ (%s)".formatted(tiers)))

@@ -1,5 +1,6 @@
 package dev.quorate.tests.support;
 
+import dev.quorate.Checkout;
 import dev.quorate.manager.spec.local.TestPorts;
 
 import org.jspecify.annotations.Nullable;
@@ -23,7 +24,7 @@ import java.util.Map;
 /// The state directory lasts for one test or for the class. Afterwards all of its members are
 /// killed, and it is deleted unless a test failed.
 public final class Quorate implements AfterEachCallback, AfterAllCallback {
-    private static final Path CLI = Path.of(System.getProperty("quorate.root"), "cli");
+    private static final Path CLI = Checkout.file("cli");
 
     private final boolean shared;
     private final Map<String, String> variables;
@@ -220,7 +221,7 @@ public final class Quorate implements AfterEachCallback, AfterAllCallback {
                     Files.copy(CLI.resolve("bin").resolve(script), bin.resolve(script));
                 }
                 Files.createSymbolicLink(
-                        directory.resolve("lib"), CLI.resolve("target/lib").toRealPath());
+                        directory.resolve("lib"), CLI.resolve("dist/target/lib").toRealPath());
                 Runtime.getRuntime().addShutdownHook(new Thread(() -> remove(directory)));
                 return bin.resolve("quorate");
             } catch (IOException e) {

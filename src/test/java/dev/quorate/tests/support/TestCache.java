@@ -3,6 +3,8 @@ package dev.quorate.tests.support;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.quorate.Checkout;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +30,7 @@ public final class TestCache {
     public static String program(String script, String... arguments)
             throws IOException, InterruptedException {
         var command = new ArrayList<>(List.of(arguments));
-        command.addFirst(System.getProperty("quorate.root") + "/src/test/" + script);
+        command.addFirst(Checkout.ROOT + "/src/test/" + script);
         var process = new ProcessBuilder(command).redirectErrorStream(true).start();
         var output = process.inputReader().readAllLines();
         assumeTrue(process.waitFor() != 77, String.join("\n", output));

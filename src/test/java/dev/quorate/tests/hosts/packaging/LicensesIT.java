@@ -46,11 +46,11 @@ class LicensesIT {
                 .succeed(
                         """
                         tar -C "$SOURCES" -c --exclude=.git --exclude=./target --exclude=./src/test/target \
-                            --exclude='./cli/target/quorate[-_]*' --exclude=./cli/target/lib/licenses \
-                            --exclude='./cli/target/lib/*.aot*' --exclude=dependency-maven-plugin-markers . | tar -xo
+                            --exclude='./cli/dist/target/quorate[-_]*' --exclude=./cli/dist/target/lib/licenses \
+                            --exclude='./cli/dist/target/lib/*.aot*' --exclude=dependency-maven-plugin-markers . | tar -xo
                         mvn -B -ntp -Dquick -Dmaven.main.skip=true -Dmaven.test.skip=true -Pdist \
-                            -Dimage.skip=true -Detcd.skip=true -pl cli -am package
-                        dpkg-deb --extract cli/target/quorate_*.deb deb
+                            -Dimage.skip=true -Detcd.skip=true -pl cli/dist -am package
+                        dpkg-deb --extract cli/dist/target/quorate_*.deb deb
                         """);
     }
 
@@ -89,12 +89,12 @@ class LicensesIT {
 
         shell.succeed(
                 """
-                mkdir tarball; tar -C tarball --strip-components=1 -xf cli/target/quorate-*-linux-*.tar.gz
+                mkdir tarball; tar -C tarball --strip-components=1 -xf cli/dist/target/quorate-*-linux-*.tar.gz
                 diff -r tarball/licenses deb/usr/lib/quorate/licenses
                 diff -r tarball/runtime/legal deb/usr/lib/quorate/runtime/legal
                 cmp LICENSE tarball/LICENSE
-                tar -xOf cli/target/*-chart.tgz quorate/LICENSE | cmp LICENSE
-                tar -xOf cli/target/*-ansible.tar.gz quorate/LICENSE | cmp LICENSE
+                tar -xOf cli/dist/target/*-chart.tgz quorate/LICENSE | cmp LICENSE
+                tar -xOf cli/dist/target/*-ansible.tar.gz quorate/LICENSE | cmp LICENSE
                 """);
         assertRuntimeIsLicensed(checkout.resolve("tarball/runtime"));
     }
@@ -112,8 +112,8 @@ class LicensesIT {
         shell(directory)
                 .run(
                         """
-                        cp -r %s/cli/target/lib .; (cd lib/licenses; %s)
-                        "$SOURCES/cli/src/dist/build" lib/quorate.jar 0.0.0 output --fast
+                        cp -r %s/cli/dist/target/lib .; (cd lib/licenses; %s)
+                        "$SOURCES/cli/dist/src/build" lib/quorate.jar 0.0.0 output --fast
                         """
                                 .formatted(ShellText.quoted(checkout.toString()), removal))
                 .expectRefusal(1, "no license text", component);
@@ -126,8 +126,8 @@ class LicensesIT {
         shell(checkout)
                 .run(
                         """
-                        sed -i '/^Module: go.uber.org.zap /d' cli/src/dist/licenses/go-licenses.txt
-                        cli/src/dist/etcd-package cli/target/lib/quorate.jar 0.0.0 refused
+                        sed -i '/^Module: go.uber.org.zap /d' cli/dist/src/licenses/go-licenses.txt
+                        cli/dist/src/etcd-package cli/dist/target/lib/quorate.jar 0.0.0 refused
                         """)
                 .expectRefusal(1, "no license text", "go.uber.org/zap v");
 

@@ -3,6 +3,7 @@ package dev.quorate.tests.hosts.ssh;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.quorate.Checkout;
 import dev.quorate.ShellText;
 import dev.quorate.app.host.DataProcedure;
 import dev.quorate.manager.host.GuardScript;
@@ -26,10 +27,10 @@ import java.util.stream.Stream;
 /// its files and directories with a link. See `src/test/links`. This needs no test host: Debian's
 /// unprivileged account `games` stands in for etcd's.
 class PlantedLinksIT {
-    private static final Path ROOT = Path.of(System.getProperty("quorate.root"));
+    private static final Path ROOT = Checkout.ROOT;
     private static final String NAMESPACES = "unshare --mount --pid --fork --mount-proc ";
     private static final String VOLUME =
-            "restore/src/main/resources/dev/quorate/restore/statefulset/volume.sh";
+            "restore/core/src/main/resources/dev/quorate/restore/statefulset/volume.sh";
     private static final String TOKEN =
             "token_link=/run/claim\n" + ClaimRecord.NONE.shellVariables();
     private static final String CALL = "\"$@\"\n";
@@ -250,7 +251,7 @@ class PlantedLinksIT {
 
     @Test
     void hostCheckFollowsNoLink() throws Exception {
-        var script = scriptAt("cli/app/src/main/resources/dev/quorate/app/host/check-host.sh");
+        var script = scriptAt("cli/services/src/main/resources/dev/quorate/app/host/check-host.sh");
         var disk = script.replace("\nexit 0", "\ndata=$DATA; disk");
 
         assertThat(followedLinks(disk, "run login planted | grep ^fsync")).isEmpty();

@@ -2,6 +2,7 @@ package dev.quorate.tests.local.alerts;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.quorate.Checkout;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.support.DebianPrograms;
 import dev.quorate.tests.support.Quorate;
@@ -21,8 +22,7 @@ import java.util.Map;
 
 /// Debian's Prometheus and Alertmanager, on loopback.
 final class MonitoringStack implements AutoCloseable {
-    static final Path FILES =
-            Path.of(System.getProperty("quorate.root"), "cli/src/dist/monitoring");
+    static final Path FILES = Checkout.file("cli/dist/src/monitoring");
 
     private final DebianPrograms programs = DebianPrograms.unpack();
     private final Path directory;

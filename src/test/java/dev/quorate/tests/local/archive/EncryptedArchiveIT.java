@@ -3,6 +3,7 @@ package dev.quorate.tests.local.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.Checkout;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -90,7 +91,7 @@ class EncryptedArchiveIT {
     }
 
     private void expectReadableWithStandardTools(ArchiveFixture bench) throws Exception {
-        var page = Files.readString(Shell.repository().resolve("docs/reference/formats.md"));
+        var page = Files.readString(Checkout.ROOT.resolve("docs/reference/formats.md"));
         var from = page.indexOf("head=$((8");
         var script = page.substring(from, page.indexOf("```", from)).replace("identity", "$id");
         for (var entry : bench.catalog().segments()) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /// Runs shell commands as an operator would.
@@ -28,17 +27,5 @@ record Shell(Path directory) {
         } finally {
             process.destroyForcibly();
         }
-    }
-
-    /// Returns the root of the source tree.
-    static Path repository() {
-        var at = Path.of("").toAbsolutePath();
-        while (!Files.exists(at.resolve("docs/reference/formats.md"))) {
-            at =
-                    Objects.requireNonNull(
-                            at.getParent(),
-                            "no parent directory contains docs/reference/formats.md");
-        }
-        return at;
     }
 }

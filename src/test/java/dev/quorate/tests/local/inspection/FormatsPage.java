@@ -2,6 +2,8 @@ package dev.quorate.tests.local.inspection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Checkout;
+
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -11,7 +13,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 
@@ -55,14 +56,7 @@ final class FormatsPage {
     ///
     /// @return the object names
     static List<String> expectAllOf(Path folder) throws IOException {
-        var at = Path.of("").toAbsolutePath();
-        while (!Files.exists(at.resolve("docs/reference/formats.md"))) {
-            at =
-                    Objects.requireNonNull(
-                            at.getParent(),
-                            "docs/reference/formats.md not found in any parent directory");
-        }
-        var page = new FormatsPage(Files.readString(at.resolve("docs/reference/formats.md")));
+        var page = new FormatsPage(Files.readString(Checkout.file("docs/reference/formats.md")));
         var objects = new ArrayList<String>();
         try (var files = Files.walk(folder)) {
             for (var file : files.filter(Files::isRegularFile).toList()) {

@@ -2,6 +2,7 @@ package dev.quorate.tests.local.installation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Checkout;
 import dev.quorate.ShellText;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.hosts.TestHost;
@@ -17,8 +18,7 @@ import java.util.stream.Stream;
 
 /// A page of the documentation, or a section of it, from which a test takes its commands.
 public record Guide(String text) {
-    public static final Path ROOT =
-            Path.of(System.getProperty("quorate.root")).toAbsolutePath().normalize();
+    public static final Path ROOT = Checkout.ROOT;
 
     /// @param page relative to the repository's root
     public static Guide read(String page) throws IOException {

@@ -2,6 +2,8 @@ package dev.quorate.tests.local.installation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Checkout;
+
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,7 +21,7 @@ import java.util.stream.Stream;
 
 /// Tests `bin/quorate` in a checkout and in a package.
 class LauncherIT {
-    private static final Path ROOT = Path.of(System.getProperty("quorate.root"));
+    private static final Path ROOT = Checkout.ROOT;
     private static final Path CLI = ROOT.resolve("cli");
     private static final String VERSION = "quorate \\d+\\.\\d+\\.\\d+(-\\w+)?\\R";
 
@@ -39,7 +41,7 @@ class LauncherIT {
         for (String script : List.of("quorate", "find-java.sh", "hot-methods.json")) {
             Files.copy(CLI.resolve("bin").resolve(script), packaged.resolve("bin").resolve(script));
         }
-        try (Stream<Path> jars = Files.list(CLI.resolve("target/lib"))) {
+        try (Stream<Path> jars = Files.list(CLI.resolve("dist/target/lib"))) {
             for (Path jar : jars.filter(file -> file.toString().endsWith(".jar")).toList()) {
                 Files.createSymbolicLink(
                         packaged.resolve("lib").resolve(jar.getFileName()), jar.toRealPath());
@@ -65,7 +67,7 @@ class LauncherIT {
         var run = run(checkout.resolve("cli/bin/quorate"), Map.of("MAVEN_OPTS", ""), "--version");
 
         assertThat(run.err())
-                .contains("building for the first time", "] command line")
+                .contains("building for the first time", "] cli/commands")
                 .doesNotContain("failed");
         assertThat(run.out()).matches(VERSION);
     }

@@ -3,6 +3,7 @@ package dev.quorate.tests.local.installation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.quorate.Checkout;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.EtcdTestBinaries;
@@ -22,9 +23,9 @@ import java.util.List;
 @Timeout(300)
 class NoexecIT {
     private static final String VERSION = EtcdVersion.DEFAULT.toString();
-    private static final Path ROOT = Path.of(System.getProperty("quorate.root"));
+    private static final Path ROOT = Checkout.ROOT;
     private static final String WITHOUT_LIBRARY =
-            "mount -t tmpfs tmpfs '%s'".formatted(ROOT.resolve("cli/target/lib/native"));
+            "mount -t tmpfs tmpfs '%s'".formatted(ROOT.resolve("cli/dist/target/lib/native"));
 
     /// The launcher, and possibly the checkout and etcd, are in the real `/tmp`.
     private static final String MOUNTS =

@@ -58,7 +58,7 @@ class ReleaseIT {
     @Test
     void bundlesEveryMinorVersionThatEtcdSupports() {
         var shell = Workstation.withoutTools(Guide.ROOT);
-        String print = "root=$PWD; . cli/src/dist/program.sh; echo ";
+        String print = "root=$PWD; . cli/dist/src/program.sh; echo ";
 
         assertThat(List.of(shell.succeed(print + "$bundled_etcd").split(" ")))
                 .map(EtcdVersion::parse)
@@ -74,7 +74,7 @@ class ReleaseIT {
     @Test
     void refusesAReleaseWithoutAMaintainer() {
         Workstation.withoutTools(Guide.ROOT)
-                .run("cli/src/dist/release -Drelease.maintainer= -Drelease.url=https://example.com")
+                .run("cli/dist/src/release -Drelease.maintainer= -Drelease.url=https://example.com")
                 .expectRefusal(2, "-Drelease.maintainer is missing");
     }
 
@@ -84,7 +84,7 @@ class ReleaseIT {
         var output =
                 Workstation.withoutTools(Guide.ROOT)
                         .succeed(
-                                "root=$PWD; . cli/src/dist/program.sh; java_version=%s; warn_of_old_java 2>&1"
+                                "root=$PWD; . cli/dist/src/program.sh; java_version=%s; warn_of_old_java 2>&1"
                                         .formatted(version));
 
         assertThat(output.contains("is older than")).as(output).isEqualTo(warns);
@@ -144,8 +144,8 @@ class ReleaseIT {
         shell.succeed(
                 """
                 umask 077; git clone -q first second; cd second
-                TZ=Asia/Tokyo mvn -B -q -Dquick -Dmaven.test.skip=true -pl cli -am package
-                cmp cli/target/lib/quorate.jar ../first/target/release/lib/quorate.jar
+                TZ=Asia/Tokyo mvn -B -q -Dquick -Dmaven.test.skip=true -pl cli/dist -am package
+                cmp cli/dist/target/lib/quorate.jar ../first/target/release/lib/quorate.jar
                 """);
     }
 
@@ -163,7 +163,7 @@ class ReleaseIT {
                                                 + " '\\([\\w.-]+:\\K[\\w.-]+'")
                                 .lines())
                 .contains("zstd-jni")
-                .as("libraries that need a text in cli/src/dist/licenses")
+                .as("libraries that need a text in cli/dist/src/licenses")
                 .filteredOn(library -> texts.stream().noneMatch(library::startsWith))
                 .isEmpty();
     }

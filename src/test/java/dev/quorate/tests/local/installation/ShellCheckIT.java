@@ -31,7 +31,7 @@ class ShellCheckIT {
                         .sorted()
                         .toList();
         assertThat(scripts)
-                .contains("./cli/bin/quorate", "./cli/src/dist/debian/postinst", "./src/test/run")
+                .contains("./cli/bin/quorate", "./cli/dist/src/debian/postinst", "./src/test/run")
                 .anyMatch(script -> script.endsWith("/ssh/change.sh"));
         return scripts;
     }

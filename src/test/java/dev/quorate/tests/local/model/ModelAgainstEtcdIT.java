@@ -2,6 +2,7 @@ package dev.quorate.tests.local.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Checkout;
 import dev.quorate.manager.simulation.Recording;
 import dev.quorate.tests.support.EtcdTestBinaries;
 
@@ -106,8 +107,8 @@ class ModelAgainstEtcdIT {
     }
 
     private static Path file(String version) {
-        return Path.of(System.getProperty("quorate.root"))
-                .resolve("etcd-manager/src/test/resources/dev/quorate/manager/simulation")
+        return Checkout.ROOT
+                .resolve("etcd-manager/core/src/test/resources/dev/quorate/manager/simulation")
                 .resolve("recorded-" + version + ".txt");
     }
 }

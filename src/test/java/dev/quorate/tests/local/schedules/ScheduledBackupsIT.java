@@ -2,6 +2,7 @@ package dev.quorate.tests.local.schedules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Checkout;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.support.Quorate;
 
@@ -23,8 +24,7 @@ import java.util.stream.Collectors;
 
 /// Tests scheduled backups and archiving in the daemon, including after a restart or failover.
 class ScheduledBackupsIT {
-    private static final Path PAGE =
-            Path.of(System.getProperty("quorate.root"), "docs/reference/metrics.md");
+    private static final Path PAGE = Checkout.file("docs/reference/metrics.md");
     private static final Pattern ROW = Pattern.compile("(?m)^\\| `((?:quorate|process)_\\w+)` \\|");
 
     /// These metrics need a failure, an S3 or secondary store, notification channels, a peer, or

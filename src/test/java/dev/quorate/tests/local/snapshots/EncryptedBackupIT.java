@@ -2,6 +2,7 @@ package dev.quorate.tests.local.snapshots;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Checkout;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.CreatedCluster;
@@ -18,7 +19,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /// Tests encrypted backups with the real `age` tool.
@@ -103,7 +103,7 @@ class EncryptedBackupIT {
         var peer = "http://127.0.0.1:" + TestPorts.free();
         var client = "http://127.0.0.1:" + TestPorts.free();
         var data = directory.resolve("by-hand");
-        var page = Files.readString(repository().resolve("docs/reference/formats.md"));
+        var page = Files.readString(Checkout.ROOT.resolve("docs/reference/formats.md"));
         var from = page.indexOf("```\n", page.indexOf("## Manual restore")) + 4;
         var commands =
                 page.substring(from, page.indexOf("```", from))
@@ -144,17 +144,6 @@ class EncryptedBackupIT {
                 .contains("a secret value")
                 .contains(backup.path("sha256").asString() + "  snapshot.db")
                 .contains(backup.path("storedSha256").asString() + "  data.zst.age");
-    }
-
-    private static Path repository() {
-        var at = Path.of("").toAbsolutePath();
-        while (!Files.exists(at.resolve("docs/reference/formats.md"))) {
-            at =
-                    Objects.requireNonNull(
-                            at.getParent(),
-                            "no parent directory contains docs/reference/formats.md");
-        }
-        return at;
     }
 
     private CommandRun restore(String... extra) throws Exception {

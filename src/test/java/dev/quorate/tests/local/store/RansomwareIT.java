@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dev.quorate.Checkout;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.support.CommandRun;
@@ -58,9 +59,7 @@ class RansomwareIT {
     void createCluster() throws Exception {
         server = new MinioServer(directory.resolve("minio"));
         server.createLockedBucket(BUCKET);
-        var guide =
-                Files.readString(
-                        Path.of(System.getProperty("quorate.root"), "docs/guide/ransomware.md"));
+        var guide = Files.readString(Checkout.file("docs/guide/ransomware.md"));
         stolen = server.credentials(first("(?s)```json\n(.*?)```", guide));
         Files.writeString(
                 directory.resolve("credentials"),

@@ -21,7 +21,7 @@ public final class Artifacts {
     private static final String VERSION = "0.0.0-test";
     private static final String JAR =
             System.getProperty(
-                    "tests.jar", Script.ROOT.resolve("cli/target/lib/quorate.jar").toString());
+                    "tests.jar", Script.ROOT.resolve("cli/dist/target/lib/quorate.jar").toString());
     private static final Path DIRECTORY = Script.ROOT.resolve("src/test/target/artifacts");
 
     /// Fills an empty directory.
@@ -55,12 +55,12 @@ public final class Artifacts {
         Build build =
                 output -> {
                     for (var input :
-                            List.of("cli/bin", "cli/src/dist", "docs", "README.md", "LICENSE")) {
+                            List.of("cli/bin", "cli/dist/src", "docs", "README.md", "LICENSE")) {
                         system.copy(Script.ROOT.resolve(input));
                     }
                     system.copy(Path.of(JAR).resolveSibling("native"));
                     Path jar = system.copy(Path.of(JAR));
-                    Path script = Script.ROOT.resolve("cli/src/dist/build").normalize();
+                    Path script = Script.ROOT.resolve("cli/dist/src/build").normalize();
                     system.succeed("'%s' '%s' %s /root --fast".formatted(script, jar, VERSION));
                     Files.move(system.file("root/" + name), output.resolve(name));
                 };
@@ -103,7 +103,7 @@ public final class Artifacts {
 
     private static String checksumOfInputs() throws IOException {
         var checksum = new CRC32();
-        for (var input : List.of(JAR, "cli/bin", "cli/src/dist")) {
+        for (var input : List.of(JAR, "cli/bin", "cli/dist/src")) {
             try (var files = Files.walk(Script.ROOT.resolve(input), FileVisitOption.FOLLOW_LINKS)) {
                 for (var file : files.filter(Files::isRegularFile).sorted().toList()) {
                     checksum.update(Files.readAllBytes(file));
@@ -115,6 +115,6 @@ public final class Artifacts {
 
     private static Script script(String name) {
         return new Script(
-                "cli/src/dist/" + name, Map.of("QUORATE_JDK", System.getProperty("java.home")));
+                "cli/dist/src/" + name, Map.of("QUORATE_JDK", System.getProperty("java.home")));
     }
 }

@@ -1,5 +1,6 @@
 package dev.quorate.tests.support.hosts;
 
+import dev.quorate.Checkout;
 import dev.quorate.tests.support.CommandRun;
 
 import java.io.IOException;
@@ -15,7 +16,7 @@ import java.util.Map;
 ///
 /// @param path relative to the repository's root
 record Script(String path, Map<String, String> variables) {
-    static final Path ROOT = Path.of(System.getProperty("quorate.root"));
+    static final Path ROOT = Checkout.ROOT;
 
     /// The first use on a machine includes downloads.
     private static final Duration DEADLINE = Duration.ofMinutes(20);

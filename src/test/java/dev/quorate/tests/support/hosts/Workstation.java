@@ -14,7 +14,7 @@ import java.util.Map;
 /// Runs bash command lines on this machine, in one directory, with `helm` and `kubectl` on the
 /// path. The variable `CHART` names the chart.
 public final class Workstation {
-    public static final Path CHART = Script.ROOT.resolve("cli/src/dist/helm/quorate");
+    public static final Path CHART = Script.ROOT.resolve("cli/dist/src/helm/quorate");
 
     private final Path directory;
     private final Map<String, String> variables;
@@ -56,7 +56,7 @@ public final class Workstation {
                                 "LC_ALL",
                                 "C.UTF-8",
                                 "ROLES",
-                                Script.ROOT.resolve("cli/src/dist/ansible").toString()));
+                                Script.ROOT.resolve("cli/dist/src/ansible").toString()));
         controller.succeed("cp -r \"$ROLES\" roles");
         return controller;
     }

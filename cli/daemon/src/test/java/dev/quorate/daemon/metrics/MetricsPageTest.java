@@ -2,6 +2,7 @@ package dev.quorate.daemon.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Checkout;
 import dev.quorate.app.automation.StoreProbeResult;
 import dev.quorate.app.status.model.MemberFigures;
 import dev.quorate.app.status.model.Performance;
@@ -29,7 +30,7 @@ import java.util.stream.Collectors;
 
 /// Checks that the metrics reference matches the metrics endpoint.
 class MetricsPageTest {
-    private static final Path PAGE = Path.of("../../docs/reference/metrics.md");
+    private static final Path PAGE = Checkout.file("docs/reference/metrics.md");
     private static final Pattern ROW =
             Pattern.compile("(?m)^\\| `(\\w+)` \\| (\\w+) \\| (.*?) \\| (.*) \\|$");
     private static final Pattern CODE = Pattern.compile("`(\\w+)`");
@@ -58,7 +59,7 @@ class MetricsPageTest {
     @Test
     void alertRulesAndDashboardUseOnlyServedMetrics() throws IOException {
         var known = documented().keySet();
-        var files = Path.of("../src/dist/monitoring");
+        var files = Checkout.file("cli/dist/src/monitoring");
         var rules =
                 Files.readString(files.resolve("quorate.rules.yml"))
                         + Files.readString(files.resolve("grafana-dashboard.json"));
