@@ -12,6 +12,7 @@ import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Incident;
 import dev.quorate.app.wiring.Ports;
 import dev.quorate.app.wiring.Services;
+import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager;
@@ -91,7 +92,7 @@ final class ModelMonitor {
             throws IOException, InterruptedException {
         ClusterRecord.State lifecycle = state.record().state();
         List<Condition> found =
-                status.status(Deployment.CLUSTER, StatusService.PROBE_TIMEOUT).conditions();
+                status.status(Deployment.CLUSTER, Cluster.STATUS_TIMEOUT).conditions();
         if (state.record().state() != lifecycle) {
             // The daemon too discards a probe from before the end of a restore.
             return;

@@ -11,8 +11,8 @@ import dev.quorate.app.activity.ActivityService;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.app.status.LiveStatus;
-import dev.quorate.app.status.StatusService;
 import dev.quorate.app.wiring.Services;
+import dev.quorate.manager.control.Cluster;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -68,7 +68,7 @@ public record Api(Services services, LiveStatus live, ActivityService activity) 
             throw invalid("from must be before to");
         }
         return switch (Objects.requireNonNullElse(path.group(2), "")) {
-            case "" -> services.status().status(name, StatusService.PROBE_TIMEOUT);
+            case "" -> services.status().status(name, Cluster.STATUS_TIMEOUT);
             case "/history" -> {
                 try (var cluster = services.clusters().open(name)) {
                     yield new Items<>(services.operations().history(cluster));

@@ -19,6 +19,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.etcd.EtcdStateSettings;
+import dev.quorate.manager.state.etcd.StateCipher;
 
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +38,8 @@ public final class Clusters {
     private final StatePort directories;
     private final ClusterConnector connector;
     private final RandomGenerator ids;
-    private final SharedStates shared = new SharedStates();
+    private final CipherPort ciphers;
+    private final SharedStates shared;
     private volatile @Nullable ManagerState opened;
 
     /// Opens the state in a directory.
@@ -45,16 +47,24 @@ public final class Clusters {
         ManagerState open(Path root) throws IOException;
     }
 
+    /// Creates the cipher of the shared state at a URL, from the identity that the variables name.
+    public interface CipherPort {
+        StateCipher open(String url, Map<String, String> variables) throws IOException;
+    }
+
     /// @param variables the environment variables that locate the state
     public Clusters(
             Map<String, String> variables,
             StatePort directories,
             ClusterConnector connector,
-            RandomGenerator ids) {
+            RandomGenerator ids,
+            CipherPort ciphers) {
         this.variables = variables;
         this.directories = directories;
         this.connector = connector;
         this.ids = ids;
+        this.ciphers = ciphers;
+        this.shared = new SharedStates(ciphers);
     }
 
     /// See [Machine#stateRoot].
@@ -78,6 +88,11 @@ public final class Clusters {
     /// Returns the state at an `etcd://` URL. The connection stays open until [#close].
     public ManagerState managerState(String url) throws IOException {
         return shared.open(url, variables, stateRoot());
+    }
+
+    /// Returns connections to shared state that the caller closes, apart from those of this object.
+    SharedStates newConnections() {
+        return new SharedStates(ciphers);
     }
 
     /// Sends deferred writes and disconnects from shared state, which frees this process's locks.

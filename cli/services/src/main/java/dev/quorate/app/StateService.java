@@ -118,7 +118,7 @@ public final class StateService {
         if (url.startsWith(FILE)) {
             return ManagerState.open(Path.of(url.substring(FILE.length())));
         }
-        connections.add(new SharedStates());
+        connections.add(clusters.newConnections());
         return connections.getLast().open(url, variables, copies);
     }
 }

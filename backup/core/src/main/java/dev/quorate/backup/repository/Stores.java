@@ -6,23 +6,34 @@ import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.fs.DirectoryCalls;
 import dev.quorate.backup.store.fs.DirectoryFiles;
 import dev.quorate.backup.store.fs.DirectoryProvider;
-import dev.quorate.backup.store.s3.S3Provider;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.ServiceLoader;
 
-/// The registry of the kinds of backup store. It opens a store by its address.
+/// Opens a backup store by its address. Each kind of store except the directory is a plug-in: a
+/// module that registers its [StoreProvider] for the `ServiceLoader`.
 public final class Stores {
-    private static final List<StoreProvider> PROVIDERS =
-            List.of(new DirectoryProvider(), new S3Provider());
+    private static final StoreProvider DIRECTORY = new DirectoryProvider();
 
     private Stores() {}
 
+    /// Searches the class path on first use, which a command with a directory store never reaches.
+    private static final class PlugIns {
+        static final List<StoreProvider> PROVIDERS =
+                ServiceLoader.load(StoreProvider.class, Stores.class.getClassLoader()).stream()
+                        .map(ServiceLoader.Provider::get)
+                        .toList();
+    }
+
     /// Returns the provider for the kind of an address.
     public static StoreProvider provider(StoreAddress address) {
-        for (StoreProvider provider : PROVIDERS) {
+        if (DIRECTORY.addressType().isInstance(address)) {
+            return DIRECTORY;
+        }
+        for (StoreProvider provider : PlugIns.PROVIDERS) {
             if (provider.addressType().isInstance(address)) {
                 return provider;
             }
@@ -89,6 +100,6 @@ public final class Stores {
     /// Returns whether any kind of store takes credentials or settings from an environment
     /// variable.
     public static boolean readsVariable(String name) {
-        return PROVIDERS.stream().anyMatch(provider -> provider.readsVariable(name));
+        return PlugIns.PROVIDERS.stream().anyMatch(provider -> provider.readsVariable(name));
     }
 }

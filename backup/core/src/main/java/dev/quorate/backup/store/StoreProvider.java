@@ -5,8 +5,8 @@ import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.util.List;
 
-/// Supplies one kind of backup store, like a backend factory in restic. It is registered in
-/// `Stores`, and receives only addresses of its [#addressType].
+/// Supplies one kind of backup store, like a backend factory in restic. `Stores` finds it, and
+/// passes it only addresses of its [#addressType].
 public interface StoreProvider {
     /// Other settings with which a store may accept a write that it has denied.
     ///

@@ -39,7 +39,7 @@ public final class BackupNowCommand extends RepositoryCommand {
                                 "No backup was created unless the upload completed. Existing"
                                         + " backups are unchanged.");
                 var scope = openForWriting()) {
-            IncompleteLifecycle.requireRestored(scope.owner(), environment().variables());
+            IncompleteLifecycle.requireRestored(scope.owner());
             var service = services().backups(scope);
             var created = service.create(caller(), waiting.lockTimeout(), terminal);
             var backup = created.backup();

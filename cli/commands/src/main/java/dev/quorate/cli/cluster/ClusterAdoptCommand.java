@@ -15,6 +15,7 @@ import dev.quorate.app.adoption.NodeDiscovery;
 import dev.quorate.app.adoption.RegistrationService;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.host.HostTrust;
+import dev.quorate.app.kit.AdoptionKit;
 import dev.quorate.app.kit.KitUpdate;
 import dev.quorate.app.kit.RecoveryKit;
 import dev.quorate.cli.command.ChangeCommand;
@@ -291,9 +292,10 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         Optional<Instant> leakedSince =
                 leak.since(spec.commandLine(), services().clock().instant());
         var given = new AdoptionPlanner.Trust(trust.fingerprints(), leakedSince);
-        KitUpdate kit = kitOption.forAdoption(this, name, given.replacesKey());
+        AdoptionKit adoptionKit = kitOption.forAdoption(this, name, given.replacesKey());
+        KitUpdate kit = adoptionKit.update();
         var escrowKeys = escrow.recipients(spec.commandLine());
-        Baseline baseline = baseline(name, kit, given);
+        Baseline baseline = baseline(name, adoptionKit, given);
         if (baseline.store().isEmpty() && !trust.fingerprints().isEmpty()) {
             throw usageError("--trust requires --store, the location of the existing backups");
         }
@@ -337,11 +339,11 @@ public final class ClusterAdoptCommand extends ChangeCommand {
 
     /// Finds the settings in force. The kit of another manager supplies the store. It stands for
     /// `--trust` only if the operator has asked for a new signing key.
-    private Baseline baseline(String name, KitUpdate update, AdoptionPlanner.Trust given)
+    private Baseline baseline(String name, AdoptionKit adoptionKit, AdoptionPlanner.Trust given)
             throws IOException, InterruptedException {
         AdoptionPlanner planner = services().adoptionPlanner();
         Optional<StoreAddress> address = store.incompleteAddressForWriting(spec.commandLine());
-        if (update.ofAnotherManager().isEmpty()) {
+        if (adoptionKit.ofAnotherManager().isEmpty()) {
             if (given.leakedSince().isPresent() && given.fingerprints().isEmpty()) {
                 throw usageError(
                         "--leaked-since requires --trust, the fingerprint of the leaked key");
@@ -350,7 +352,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
             return planner.baseline(name, choice, given, terminal());
         }
 
-        RecoveryKit kit = update.ofAnotherManager().get();
+        RecoveryKit kit = adoptionKit.ofAnotherManager().get();
         StoreAddress location;
         if (address.isPresent()) {
             location = address.get();

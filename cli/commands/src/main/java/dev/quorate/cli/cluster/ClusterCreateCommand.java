@@ -224,7 +224,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
     }
 
     private int adopt(AdoptedSpec read, Path specFile) throws IOException, InterruptedException {
-        kit = kitOption.forAdoption(this, read.name(), /* replacesKey= */ false);
+        kit = kitOption.forAdoption(this, read.name(), /* replacesKey= */ false).update();
         kit.requireOwn();
         AdoptedSpec wanted = kit.protect(read);
         Baseline baseline = services().adoptionPlanner().baselineOf(wanted, specFile, terminal());

@@ -1,7 +1,6 @@
 package dev.quorate.cli.cluster;
 
 import dev.quorate.Remedy;
-import dev.quorate.app.status.StatusService;
 import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Incident;
@@ -14,6 +13,7 @@ import dev.quorate.cli.option.DurationOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Format;
+import dev.quorate.manager.control.Cluster;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -53,7 +53,7 @@ public final class ClusterStatusCommand extends BaseCommand {
             description =
                     "Time that each member has to respond; a probe that fails is repeated with 5s"
                             + " (default: 1s)")
-    private Duration deadline = StatusService.PROBE_TIMEOUT;
+    private Duration deadline = Cluster.STATUS_TIMEOUT;
 
     @Mixin private ClusterArgument option;
     @Mixin private OutputOptions output;

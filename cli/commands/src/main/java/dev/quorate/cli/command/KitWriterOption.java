@@ -1,6 +1,7 @@
 package dev.quorate.cli.command;
 
 import dev.quorate.SafetyCheck;
+import dev.quorate.app.kit.AdoptionKit;
 import dev.quorate.app.kit.KitUpdate;
 import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.cli.option.IdentityOption;
@@ -34,11 +35,11 @@ public final class KitWriterOption {
         return command.services().kits().forCluster(request.get(), name);
     }
 
-    public KitUpdate forAdoption(BaseCommand command, String name, boolean replacesKey)
+    public AdoptionKit forAdoption(BaseCommand command, String name, boolean replacesKey)
             throws IOException {
         Optional<RecoveryKits.Request> request = request(command);
         if (request.isEmpty()) {
-            return KitUpdate.NONE;
+            return AdoptionKit.NONE;
         }
         return command.services().kits().forAdoption(request.get(), name, replacesKey);
     }

@@ -1,12 +1,12 @@
 package dev.quorate.cli.member;
 
 import dev.quorate.app.ResultJson;
-import dev.quorate.app.status.StatusService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.MemberTable;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.control.Cluster;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -29,7 +29,7 @@ public final class MemberListCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        var status = services().status().statusWithPods(option.name, StatusService.PROBE_TIMEOUT);
+        var status = services().status().statusWithPods(option.name, Cluster.STATUS_TIMEOUT);
         terminal.print(
                 new ResultJson.Items<>(status.members()),
                 output.format,

@@ -1,7 +1,6 @@
 package dev.quorate.cli.restore;
 
 import dev.quorate.Text;
-import dev.quorate.app.rescue.RescueService;
 import dev.quorate.app.rescue.RescueService.Rescued;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.DiskReserveOption;
@@ -104,7 +103,7 @@ public final class DrRescueCommand extends BaseCommand {
             terminal.data(
                     "Stop etcd's service first, and keep it stopped: failed starts overwrite data"
                             + " that can be rescued.");
-            Optional<RancherServer> server = RescueService.serverOf(directories);
+            Optional<RancherServer> server = services().rancherServerOf(directories);
             if (server.isPresent()) {
                 terminal.data("  " + server.get().stopCommand());
             } else {

@@ -14,6 +14,7 @@ import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.app.backup.CopyService;
 import dev.quorate.app.backup.EscrowService;
+import dev.quorate.app.backup.NodeFileSource;
 import dev.quorate.app.certs.AutomaticRenewal;
 import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.recovery.SplitBrainService;
@@ -70,6 +71,7 @@ public final class AutomationService {
     private final ClusterConnector connector;
     private final StoreOpener stores;
     private final EscrowService escrows;
+    private final NodeFileSource nodeFiles;
     private final Function<BackupScope, CopyService> copies;
     private final Function<ClusterReconciler.Binaries, SplitBrainService> splitBrains;
 
@@ -82,6 +84,7 @@ public final class AutomationService {
             ClusterConnector connector,
             StoreOpener stores,
             EscrowService escrows,
+            NodeFileSource nodeFiles,
             Function<BackupScope, CopyService> copies,
             Function<ClusterReconciler.Binaries, SplitBrainService> splitBrains) {
         this.directory = directory;
@@ -90,6 +93,7 @@ public final class AutomationService {
         this.connector = connector;
         this.stores = stores;
         this.escrows = escrows;
+        this.nodeFiles = nodeFiles;
         this.copies = copies;
         this.splitBrains = splitBrains;
     }
@@ -274,7 +278,7 @@ public final class AutomationService {
 
                 if (state.record().state() == State.RESTORING) {
                     try (var cluster = open(state)) {
-                        IncompleteLifecycle.catchUp(cluster, System.getenv());
+                        IncompleteLifecycle.catchUp(cluster);
                     }
                 }
                 escrows.retry(state)
@@ -312,7 +316,8 @@ public final class AutomationService {
                 try (var cluster = open(state);
                         var store = ClusterStore.open(stores, cluster)) {
                     for (var problem :
-                            ControlPlaneBackup.save(cluster, store.repository(), true, clock())) {
+                            ControlPlaneBackup.save(
+                                    cluster, nodeFiles, store.repository(), true, clock())) {
                         LOG.atWarn().addKeyValue("cluster", state.name()).log("{}", problem);
                     }
                 }

@@ -61,10 +61,12 @@ public final class BackupService {
 
     private final InstantSource clock;
     private final BackupScope scope;
+    private final NodeFileSource nodeFiles;
 
-    public BackupService(InstantSource clock, BackupScope scope) {
+    public BackupService(InstantSource clock, BackupScope scope, NodeFileSource nodeFiles) {
         this.clock = clock;
         this.scope = scope;
+        this.nodeFiles = nodeFiles;
     }
 
     /// The backups in a store, oldest first.
@@ -133,7 +135,7 @@ public final class BackupService {
             var warnings =
                     new ArrayList<>(
                             ControlPlaneBackup.save(
-                                    cluster, scope.repository(), configured, clock));
+                                    cluster, nodeFiles, scope.repository(), configured, clock));
             var snapshot =
                     new SnapshotBackup(
                             cluster, scope.repository(), BuildVersion.read(), clock, transfer);

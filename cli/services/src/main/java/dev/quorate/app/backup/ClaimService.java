@@ -6,6 +6,7 @@ import dev.quorate.Problem;
 import dev.quorate.Subcommand;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.cluster.ClaimCheck;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.apply.HostClaims;
@@ -35,7 +36,7 @@ import java.util.concurrent.TimeoutException;
 
 /// Exchanges fencing tokens between a manager, its backup store and its hosts. A store that does
 /// not respond delays each call by at most 15 seconds, and fails none.
-public final class ClaimService implements ClusterConnector.Publisher {
+public final class ClaimService implements ClusterConnector.Publisher, ClaimCheck {
     private static final Duration STORE_TIMEOUT = Duration.ofSeconds(15);
 
     /// Each attempt is an SSH login.
@@ -135,6 +136,7 @@ public final class ClaimService implements ClusterConnector.Publisher {
     /// observed.
     ///
     /// @throws OperatorException if this manager is replaced or outdated
+    @Override
     public void requireCurrent(Cluster cluster, ProgressListener progress)
             throws IOException, InterruptedException {
         ClaimState claims = cluster.state().claims();

@@ -24,7 +24,6 @@ import dev.quorate.manager.spec.RancherServer;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.directory.StoredClusterState;
-import dev.quorate.restore.kubeadm.NodeFileAccess;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -107,7 +106,11 @@ public final class ControlPlaneBackup {
     /// @param configured whether this is the store in the spec
     /// @return the problems
     public static List<String> save(
-            Cluster cluster, BackupRepository repository, boolean configured, InstantSource clock)
+            Cluster cluster,
+            NodeFileSource nodes,
+            BackupRepository repository,
+            boolean configured,
+            InstantSource clock)
             throws IOException, InterruptedException {
         if (!(cluster instanceof AdoptedCluster adopted)) {
             return List.of();
@@ -128,8 +131,7 @@ public final class ControlPlaneBackup {
                     spec.accessibleHosts(),
                     host -> {
                         try {
-                            var shell = adopted.node(host);
-                            var files = new NodeFileAccess(shell).collect(spec);
+                            NodeFiles files = nodes.collect(adopted, host);
                             var recipients = spec.backup().escrow();
                             saved.save(
                                     versions, host.name(), files, recipients, key, clock.instant());

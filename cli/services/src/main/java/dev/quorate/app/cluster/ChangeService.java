@@ -10,14 +10,7 @@ import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.backup.BackupScope;
-import dev.quorate.app.backup.BackupService;
-import dev.quorate.app.backup.ClaimService;
-import dev.quorate.app.backup.Repositories;
-import dev.quorate.app.status.FactReader;
 import dev.quorate.app.status.IncompleteLifecycle;
-import dev.quorate.backup.status.ReturnedCopies;
-import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
@@ -38,44 +31,37 @@ import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.SettingsConfirmation;
-import dev.quorate.restore.Restorer;
-import dev.quorate.restore.ScratchSnapshot;
-import dev.quorate.restore.install.RestoreTool;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
+import java.util.Set;
 
 /// Plans and applies journaled changes to a cluster, and moves the cluster between its lifecycle
 /// states. The other services translate requests into an [Intent] and a spec for this one.
 public final class ChangeService {
     private final Clusters clusters;
     private final EtcdInstaller installer;
-    private final Repositories repositories;
-    private final RestoreTool restoreTool;
-    private final StoreOpener stores;
-    private final ClaimService claims;
-    private final Function<BackupScope, BackupService> backups;
+    private final ClaimCheck claims;
+    private final ClusterStores stores;
+    private final ClusterBackups backups;
+    private final RestoreCleanup restores;
 
     public ChangeService(
             Clusters clusters,
             EtcdInstaller installer,
-            Repositories repositories,
-            RestoreTool restoreTool,
-            StoreOpener stores,
-            ClaimService claims,
-            Function<BackupScope, BackupService> backups) {
+            ClaimCheck claims,
+            ClusterStores stores,
+            ClusterBackups backups,
+            RestoreCleanup restores) {
         this.clusters = clusters;
         this.installer = installer;
-        this.repositories = repositories;
-        this.restoreTool = restoreTool;
-        this.stores = stores;
         this.claims = claims;
+        this.stores = stores;
         this.backups = backups;
+        this.restores = restores;
     }
 
     /// Waits until the cluster can be changed. Call this before planning, because another user's
@@ -158,7 +144,7 @@ public final class ChangeService {
         }
     }
 
-    private static PlanPreview preview(ChangePlan.Target target, Intent intent)
+    private PlanPreview preview(ChangePlan.Target target, Intent intent)
             throws IOException, InterruptedException {
         Cluster cluster = target.cluster();
         var notBootstrapped = IncompleteLifecycle.unfinishedBootstrap(cluster);
@@ -184,7 +170,7 @@ public final class ChangeService {
         // A restore may be the only way out, so say what it would recover.
         if (preview.end() instanceof Refuse(var code, var hazard, var remedy, var waited)
                 && code == ErrorCode.QUORUM_LOST) {
-            var restorable = FactReader.backups(cluster).restorable();
+            String restorable = backups.restorable(cluster);
             return new PlanPreview(
                     preview.steps(), new Refuse(code, hazard + "; " + restorable, remedy, waited));
         }
@@ -208,8 +194,7 @@ public final class ChangeService {
     /// Refuses a plan whose spec names a new store that cannot be used.
     public void tryNewStores(ChangePlan plan, boolean dryRun, ProgressListener progress)
             throws IOException, InterruptedException {
-        new StoreAdmission(stores, plan.cluster().managerState(), progress)
-                .require(Optional.of(plan.current()), plan.desired(), dryRun);
+        stores.require(Optional.of(plan.current()), plan.desired(), dryRun, progress);
     }
 
     /// Carries out a change. The previewed steps are not replayed: the planner decides each step
@@ -221,7 +206,7 @@ public final class ChangeService {
         tryNewStores(plan, /* dryRun= */ false, progress);
         if (plan.intent() instanceof Intent.Rollout rollout
                 && plan.target() instanceof ChangePlan.Managed target) {
-            return new RolloutRun(installer, repositories, this, backups)
+            return new RolloutRun(installer, this, backups)
                     .apply(plan, target, rollout, timeouts, caller, progress);
         }
         Cluster.Request request = plan.request(caller, timeouts);
@@ -309,20 +294,18 @@ public final class ChangeService {
     }
 
     /// Removes the hosts whose members have moved from the stored spec.
-    private static void dropDrainedHosts(ManagedCluster cluster, ProgressListener progress)
+    private void dropDrainedHosts(ManagedCluster cluster, ProgressListener progress)
             throws IOException, InterruptedException {
         if (cluster.spec().hosts().stream().noneMatch(HostSpec::draining)) {
             return;
         }
         var view = cluster.observe(Cluster.PROBE_TIMEOUT);
-        ReturnedCopies returned = ReturnedCopies.read(cluster.state(), view);
+        Set<String> unexamined = backups.hostsAwaitingExamination(cluster, view);
         var hosts = new ArrayList<HostSpec>();
         for (var at : view.hosts()) {
-            boolean unexamined =
-                    at.diagnostics().returned().stream()
-                            .anyMatch(name ->
-                                    returned.isPending(ReturnedCopies.name(at.name(), name)));
-            if (!at.spec().draining() || unexamined || MemberHosts.mayHaveMember(view, at)) {
+            if (!at.spec().draining()
+                    || unexamined.contains(at.name())
+                    || MemberHosts.mayHaveMember(view, at)) {
                 hosts.add(at.spec());
             } else {
                 progress.remark(
@@ -348,14 +331,8 @@ public final class ChangeService {
             cluster.state()
                     .write(cluster.record().in(destroying ? State.DESTROYING : State.ACTIVE));
         }
-        if (destroying && cluster.record().state() == State.BOOTSTRAPPING) {
-            Restorer.removePartialFiles(cluster, binaries);
-        }
         if (destroying) {
-            Files.deleteIfExists(cluster.state().snapshot(cluster.record().incarnation()));
-        }
-        if (destroying && cluster.record().state() == State.RESTORING) {
-            new ScratchSnapshot(cluster, binaries, restoreTool).removePartialFiles(cluster.spec());
+            restores.removeFiles(cluster, binaries);
         }
     }
 

@@ -15,11 +15,8 @@ import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.kit.KitUpdate;
 import dev.quorate.app.status.IncompleteLifecycle;
-import dev.quorate.backup.status.LatestBackup;
-import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.control.Cluster;
@@ -51,7 +48,8 @@ import java.util.function.UnaryOperator;
 public final class ClusterCreator {
     private final Clusters clusters;
     private final SpecLoader specs;
-    private final StoreOpener stores;
+    private final ClusterStores stores;
+    private final ClusterBackups backups;
     private final InstantSource clock;
     private final ChangeService changes;
     private final EtcdInstaller installer;
@@ -60,7 +58,8 @@ public final class ClusterCreator {
     public ClusterCreator(
             Clusters clusters,
             SpecLoader specs,
-            StoreOpener stores,
+            ClusterStores stores,
+            ClusterBackups backups,
             InstantSource clock,
             ChangeService changes,
             EtcdInstaller installer,
@@ -68,6 +67,7 @@ public final class ClusterCreator {
         this.clusters = clusters;
         this.specs = specs;
         this.stores = stores;
+        this.backups = backups;
         this.clock = clock;
         this.changes = changes;
         this.installer = installer;
@@ -149,7 +149,7 @@ public final class ClusterCreator {
         List<Journal.Operation> operations = state.journal().operations();
         return !operations.isEmpty()
                 && operations.getLast().intent() instanceof Intent.Create
-                && LatestBackup.read(state).isEmpty()
+                && !backups.hasBackup(state)
                 && clusters.registry().readableSpec(request.name()).orElse(null)
                         instanceof ManagedSpec stored
                 && matches(request, stored);
@@ -162,10 +162,9 @@ public final class ClusterCreator {
     public void tryStores(Plan plan, boolean dryRun, ProgressListener progress)
             throws IOException, InterruptedException {
         ManagedSpec spec = plan.spec();
-        var admission = new StoreAdmission(stores, clusters.managerState(), progress);
         boolean required = plan.request().endsWithBackup() && !plan.resumes();
         if (required) {
-            admission.require(Optional.empty(), spec, dryRun);
+            stores.require(Optional.empty(), spec, dryRun, progress);
         }
         if (!plan.resumes() && hasEarlierBackups(spec, progress)) {
             String problem =
@@ -186,7 +185,7 @@ public final class ClusterCreator {
                             .formatted(problem));
         }
         if (!required) {
-            admission.advise(spec, dryRun);
+            stores.advise(spec, dryRun, progress);
         }
     }
 
@@ -206,7 +205,7 @@ public final class ClusterCreator {
                 known.isPresent() && known.get().record().state() == State.BOOTSTRAPPING
                         ? ClusterPki.open(known.get().pki()).signer()
                         : SigningKey.create();
-        return ClusterStore.belongsToAnother(stores, address.get(), spec.name(), key, progress);
+        return stores.belongsToAnother(address.get(), spec.name(), key, progress);
     }
 
     /// Returns the steps that [#apply] would take.
@@ -259,7 +258,7 @@ public final class ClusterCreator {
                             caller.confirmation(),
                             timeouts.lock(),
                             progress);
-            ClusterStore.noteLocation(clusters.managerState(), cluster, progress);
+            stores.noteLocation(cluster, progress);
             return result;
         }
     }

@@ -6,7 +6,6 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.app.HostInspection;
-import dev.quorate.app.status.StatusService;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedCluster;
@@ -60,7 +59,7 @@ public final class MemberHosts {
         if (cluster.spec().hosts().stream().allMatch(HostSpec::local)) {
             return occupied(cluster);
         }
-        var view = cluster.observeForStatus(StatusService.PROBE_TIMEOUT);
+        var view = cluster.observeForStatus(Cluster.STATUS_TIMEOUT);
         var responding =
                 view.voters().stream()
                         .filter(voter -> voter.answered().isPresent())

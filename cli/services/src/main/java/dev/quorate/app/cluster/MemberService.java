@@ -6,7 +6,6 @@ import dev.quorate.SafetyCheck;
 import dev.quorate.ShellText;
 import dev.quorate.Subcommand;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.status.StatusService;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
@@ -357,9 +356,9 @@ public final class MemberService {
             throws IOException, InterruptedException {
         ClusterView view =
                 switch (cluster) {
-                    case ManagedCluster _ -> cluster.observeWithHosts(StatusService.PROBE_TIMEOUT);
+                    case ManagedCluster _ -> cluster.observeWithHosts(Cluster.STATUS_TIMEOUT);
                     case AdoptedCluster adopted ->
-                            adopted.withNodesOnly(adopted.observe(StatusService.PROBE_TIMEOUT));
+                            adopted.withNodesOnly(adopted.observe(Cluster.STATUS_TIMEOUT));
                 };
         var host = MemberHosts.host(view, member, cluster).spec();
         return cluster.log(host, Math.max(1, lines));

@@ -10,11 +10,6 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.Errors;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.backup.BackupScope;
-import dev.quorate.app.backup.BackupService;
-import dev.quorate.app.backup.Repositories;
-import dev.quorate.app.backup.StoreChoice;
-import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.plan.model.Decision.Proceed;
@@ -29,14 +24,9 @@ import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.manager.state.directory.SettingsGate;
 
 import java.io.IOException;
-import java.util.function.Function;
 
 /// Carries out a rollout. Before an upgrade, it installs the binaries and takes a backup.
-record RolloutRun(
-        EtcdInstaller installer,
-        Repositories repositories,
-        ChangeService changes,
-        Function<BackupScope, BackupService> backups) {
+record RolloutRun(EtcdInstaller installer, ChangeService changes, ClusterBackups backups) {
     /// Carries out a plan whose intent is a rollout.
     ChangeResult apply(
             ChangePlan plan,
@@ -53,10 +43,10 @@ record RolloutRun(
                 && !steps.isEmpty()
                 && !(steps.getFirst() instanceof PlanStep.StartMember)) {
             prepare(cluster, rollout, progress);
-            var auth = backUp(cluster, timeouts, caller, progress).auth();
+            var backup = backups.backUp(cluster, timeouts.operation(), caller, progress);
             EtcdVersion from = rollout.from().version();
             EtcdVersion to = rollout.to().version();
-            if (auth.enabled() && from.needsAuthDisabledToReach(to)) {
+            if (backup.authEnabled() && from.needsAuthDisabledToReach(to)) {
                 throw ErrorCode.UPGRADE_UNSUPPORTED.error(
                         "etcd does not support an upgrade from %s to %s while authentication is enabled"
                                 .formatted(from.line(), to.line()),
@@ -104,7 +94,7 @@ record RolloutRun(
         if (!rollout.from().equals(rollout.to())) {
             try {
                 // A restore uses the etcd version of its snapshot.
-                backUp(cluster, timeouts, caller, progress);
+                backups.backUp(cluster, timeouts.operation(), caller, progress);
             } catch (OperatorException | IOException failed) {
                 progress.warning(
                         "there is no backup with the new version yet: "
@@ -147,17 +137,6 @@ record RolloutRun(
         progress.done(
                 "Installed etcd %s on %s"
                         .formatted(to.version(), Text.count(hosts.size(), "host")));
-    }
-
-    private Manifest backUp(
-            ManagedCluster cluster, Timeouts timeouts, Caller caller, ProgressListener progress)
-            throws IOException, InterruptedException {
-        try (var scope = repositories.openForWriting(cluster.name(), StoreChoice.CONFIGURED)) {
-            var created = backups.apply(scope).create(caller, timeouts.operation(), progress);
-            created.warnings().forEach(progress::warning);
-            progress.done("Created and verified backup " + created.backup().id());
-            return created.backup().source().manifest();
-        }
     }
 
     /// Puts the stored spec back if the rollout was rolled back or never began. The caller holds

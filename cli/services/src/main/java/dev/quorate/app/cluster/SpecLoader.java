@@ -10,7 +10,6 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.host.HostsCheck;
 import dev.quorate.app.host.ServerCheck;
 import dev.quorate.app.host.Servers;
-import dev.quorate.backup.repository.Stores;
 import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
@@ -40,16 +39,19 @@ import java.util.function.Function;
 /// because etcd exits at once on an unknown flag.
 public final class SpecLoader {
     private final Clusters clusters;
+    private final ClusterStores stores;
     private final LocalHostAllocator localHosts;
     private final EtcdInstaller installer;
     private final Function<Servers, ServerCheck> serverChecks;
 
     public SpecLoader(
             Clusters clusters,
+            ClusterStores stores,
             LocalHostAllocator localHosts,
             EtcdInstaller installer,
             Function<Servers, ServerCheck> serverChecks) {
         this.clusters = clusters;
+        this.stores = stores;
         this.localHosts = localHosts;
         this.installer = installer;
         this.serverChecks = serverChecks;
@@ -207,12 +209,12 @@ public final class SpecLoader {
         return spec.withStores(complete(primary, oldSecondary), complete(secondary, oldPrimary));
     }
 
-    private static Optional<StoreAddress> complete(
+    private Optional<StoreAddress> complete(
             Optional<StoreAddress> given, Optional<StoreAddress> stored) {
         if (stored.isEmpty()) {
-            return given.map(Stores::complete);
+            return given.map(stores::complete);
         }
-        return given.map(address -> Stores.complete(address, stored.get()));
+        return given.map(address -> stores.complete(address, stored.get()));
     }
 
     private static boolean sameBucket(Optional<StoreAddress> first, Optional<StoreAddress> second) {

@@ -218,8 +218,8 @@ final class KitFile implements KitUpdate {
         return true;
     }
 
-    @Override
-    public Optional<RecoveryKit> ofAnotherManager() {
+    /// Returns the kit if this state lacks its signing key.
+    Optional<RecoveryKit> ofAnotherManager() {
         return foreign ? earlier : Optional.empty();
     }
 

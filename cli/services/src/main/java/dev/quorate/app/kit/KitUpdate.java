@@ -5,9 +5,8 @@ import dev.quorate.manager.spec.ClusterSpec;
 
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 
-/// Writes or updates the recovery kit that a command was given. It comes from [RecoveryKits].
+/// Writes or updates the recovery kit that a command was given. It comes from `RecoveryKits`.
 public interface KitUpdate {
     /// The update of a command without a kit. It changes nothing.
     KitUpdate NONE = new KitUpdate() {};
@@ -24,11 +23,6 @@ public interface KitUpdate {
     /// Returns the spec with the kit's recipients added for the backups and the escrow.
     default <S extends ClusterSpec> S protect(S spec) {
         return spec;
-    }
-
-    /// Returns the kit if this state lacks its signing key. An adoption is then a takeover.
-    default Optional<RecoveryKit> ofAnotherManager() {
-        return Optional.empty();
     }
 
     /// Fails if this state lacks the kit's key, for a command that takes nothing over.

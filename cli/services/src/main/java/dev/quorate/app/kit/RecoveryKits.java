@@ -133,7 +133,7 @@ public final class RecoveryKits {
     /// of that key's backups.
     ///
     /// @param replacesKey whether that takeover creates a new signing key
-    public KitUpdate forAdoption(Request request, String name, boolean replacesKey)
+    public AdoptionKit forAdoption(Request request, String name, boolean replacesKey)
             throws IOException {
         List<VerifyingKey> ownKeys = List.of();
         if (clusters.registry().adoptedBefore(name).isPresent()) {
@@ -149,7 +149,7 @@ public final class RecoveryKits {
                 && (replacesKey || !kit.isCurrent())) {
             requireOwnSettings(name);
         }
-        return kit;
+        return new AdoptionKit(kit, kit.ofAnotherManager());
     }
 
     /// Plans the update of a kit for which the cluster already encrypts, by a command that changes

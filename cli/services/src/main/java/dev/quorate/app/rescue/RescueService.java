@@ -10,7 +10,6 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.adoption.EtcdDiscovery;
 import dev.quorate.backup.foreign.DamagedFile;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.io.DurableFiles;
@@ -83,16 +82,18 @@ public final class RescueService implements Closeable {
         this.unpacked = TemporaryDirectory.outsideState(machine.environment());
     }
 
+    /// @param server the k3s or RKE2 server on this machine whose data is at one of the paths
     /// @throws OperatorException [Failure#BAD_INPUT] if a path has no etcd data or is in use, or
     ///   the directories are from different clusters
     public static RescueService open(
             EtcdInstaller installer,
             Machine machine,
             InstantSource clock,
+            Optional<RancherServer> server,
             List<Path> paths,
             ProgressListener progress)
             throws IOException {
-        var service = new RescueService(installer, machine, clock, serverOf(paths));
+        var service = new RescueService(installer, machine, clock, server);
         try (var _ = progress.task("Reading the data")) {
             for (var path : paths) {
                 service.add(service.read(path, paths.size(), progress));
@@ -108,11 +109,6 @@ public final class RescueService implements Closeable {
             service.close();
             throw failed;
         }
-    }
-
-    /// Returns the k3s or RKE2 server on this machine whose data is at one of the paths.
-    public static Optional<RancherServer> serverOf(List<Path> paths) {
-        return new EtcdDiscovery(Path.of("/")).serverOf(paths);
     }
 
     private OperatorException withStopCommand(OperatorException failed) {

@@ -10,11 +10,8 @@ import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.restore.node.Nodes;
-import dev.quorate.restore.statefulset.RestoreAnnotation;
 
 import java.io.IOException;
-import java.util.Map;
 import java.util.Optional;
 
 /// Explains a cluster whose creation, restore or destruction did not finish. The usual advice for
@@ -28,21 +25,16 @@ public final class IncompleteLifecycle {
     }
 
     /// Updates the record of an adopted cluster with the progress of a restore on its hosts.
-    ///
-    /// @param variables the environment, which may name a kubeconfig
-    public static void catchUp(Cluster cluster, Map<String, String> variables)
-            throws IOException, InterruptedException {
+    public static void catchUp(Cluster cluster) throws IOException, InterruptedException {
         if (cluster instanceof AdoptedCluster adopted) {
-            Nodes.catchUp(adopted);
-            RestoreAnnotation.catchUp(adopted, variables);
+            adopted.catchUp();
         }
     }
 
     /// Like [#requireNotRestoring], but first checks whether the restore has finished.
-    public static void requireRestored(Cluster cluster, Map<String, String> variables)
-            throws IOException, InterruptedException {
+    public static void requireRestored(Cluster cluster) throws IOException, InterruptedException {
         if (cluster.record().state() == State.RESTORING) {
-            catchUp(cluster, variables);
+            catchUp(cluster);
             var _ = cluster.observe(Cluster.PROBE_TIMEOUT);
             requireNotRestoring(cluster.record());
         }

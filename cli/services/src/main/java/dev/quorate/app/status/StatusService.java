@@ -42,22 +42,15 @@ import java.util.Optional;
 /// Reports the status of clusters and of the daemon. It changes no cluster, but it updates a record
 /// that the hosts show to be outdated.
 public final class StatusService {
-    /// The default time that a member has to respond. A member that misses it gets
-    /// [Probes#CONFIRM].
-    public static final Duration PROBE_TIMEOUT = Duration.ofSeconds(1);
-
     /// How long an archive that was current shows that the cluster has quorum.
     private static final Duration ARCHIVE_EVIDENCE = Duration.ofSeconds(10);
 
     private final Clusters clusters;
     private final ProcessorTime processor;
-    private final Map<String, String> variables;
 
-    public StatusService(
-            Clusters clusters, ProcessorTime processor, Map<String, String> variables) {
+    public StatusService(Clusters clusters, ProcessorTime processor) {
         this.clusters = clusters;
         this.processor = processor;
-        this.variables = variables;
     }
 
     /// Probes a cluster and returns its status.
@@ -84,7 +77,7 @@ public final class StatusService {
     private ClusterStatus status(Cluster cluster, Duration timeout, boolean withPods)
             throws IOException, InterruptedException {
         Clusters.requireNotDestroyed(cluster);
-        IncompleteLifecycle.catchUp(cluster, variables);
+        IncompleteLifecycle.catchUp(cluster);
         var indexes = cluster.state().appliedIndexes();
         var view = cluster.observeForStatus(timeout, Probes.CONFIRM);
         if (archiveContradicts(cluster.state(), view)) {
@@ -151,7 +144,7 @@ public final class StatusService {
                 var state = cluster.record().state();
                 var version = cluster.spec().desiredVersion().map(Object::toString);
                 if (state != State.DESTROYED) {
-                    var status = status(cluster, PROBE_TIMEOUT, /* withPods= */ false);
+                    var status = status(cluster, Cluster.STATUS_TIMEOUT, /* withPods= */ false);
                     rows.add(ClusterSummary.of(status).in(state));
                 } else if (includeDestroyed) {
                     rows.add(

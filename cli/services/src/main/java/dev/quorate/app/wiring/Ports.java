@@ -14,8 +14,6 @@ import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.restore.install.EtcdutlRestore;
 import dev.quorate.restore.install.RestoreTool;
-import dev.quorate.restore.node.ScriptedNodes;
-import dev.quorate.restore.statefulset.PodHosts;
 
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -47,15 +45,7 @@ public record Ports(
     /// called.
     public static Ports system(Map<String, String> variables, InstantSource clock) {
         return new Ports(
-                ClusterConnector.system(clock)
-                        .withNodes((owner, access) ->
-                                access.statefulSet().isPresent()
-                                        ? new PodHosts(
-                                                owner.cluster(),
-                                                access.statefulSet().get(),
-                                                variables,
-                                                clock)
-                                        : new ScriptedNodes(owner, access)),
+                ClusterConnector.system(clock).withNodes(new SystemNodes(variables, clock)),
                 root -> ManagerState.open(root),
                 (address, settings) -> Stores.open(address, settings),
                 EtcdInstaller.on(Machine.current().withVariables(variables)),

@@ -10,6 +10,7 @@ import dev.quorate.app.activity.ActivityService;
 import dev.quorate.app.adoption.AdoptedSpecService;
 import dev.quorate.app.adoption.AdoptionPlanner;
 import dev.quorate.app.adoption.AdoptionService;
+import dev.quorate.app.adoption.EtcdDiscovery;
 import dev.quorate.app.adoption.ExistingBackups;
 import dev.quorate.app.adoption.ForgetService;
 import dev.quorate.app.adoption.RegistrationService;
@@ -23,6 +24,7 @@ import dev.quorate.app.backup.CopyService;
 import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.backup.KeyHistoryService;
 import dev.quorate.app.backup.KubeDeletionService;
+import dev.quorate.app.backup.NodeFileSource;
 import dev.quorate.app.backup.PruneService;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.backup.VerifyService;
@@ -30,8 +32,10 @@ import dev.quorate.app.certs.CaRotationService;
 import dev.quorate.app.certs.CertificateService;
 import dev.quorate.app.certs.SigningKeyRotation;
 import dev.quorate.app.cluster.ChangeService;
+import dev.quorate.app.cluster.ClusterBackups;
 import dev.quorate.app.cluster.ClusterCreator;
 import dev.quorate.app.cluster.ClusterService;
+import dev.quorate.app.cluster.ClusterStores;
 import dev.quorate.app.cluster.FirstBackup;
 import dev.quorate.app.cluster.LocalHostAllocator;
 import dev.quorate.app.cluster.MemberService;
@@ -73,6 +77,7 @@ import dev.quorate.app.recovery.SplitBrainService;
 import dev.quorate.app.rescue.RescueService;
 import dev.quorate.app.restore.KeyRestoreService;
 import dev.quorate.app.restore.KubeRestoreService;
+import dev.quorate.app.restore.RestoreLeftovers;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.restore.RunbookService;
 import dev.quorate.app.snapshot.SnapshotFileService;
@@ -88,10 +93,12 @@ import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.release.Machine;
+import dev.quorate.manager.spec.RancherServer;
 import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.PortChooser;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.restore.kubeadm.NodeFileAccess;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -119,7 +126,13 @@ public final class Services {
         this.variables = variables;
         this.ports = ports;
         this.commandTime = Stopwatch.start(ports.connector().clock());
-        this.clusters = new Clusters(variables, ports.state(), ports.connector(), ports.ids());
+        this.clusters =
+                new Clusters(
+                        variables,
+                        ports.state(),
+                        ports.connector(),
+                        ports.ids(),
+                        (url, environment) -> AgeCipher.of(url, environment));
     }
 
     /// Returns the services with the real ports.
@@ -153,7 +166,8 @@ public final class Services {
     }
 
     public SpecLoader specs() {
-        return new SpecLoader(clusters, localHosts(), ports.installer(), this::serverCheck);
+        return new SpecLoader(
+                clusters, storeAccess(), localHosts(), ports.installer(), this::serverCheck);
     }
 
     public LocalHostAllocator localHosts() {
@@ -187,7 +201,13 @@ public final class Services {
 
     public RescueService rescue(List<Path> paths, ProgressListener progress)
             throws IOException, InterruptedException {
-        return RescueService.open(ports.installer(), machine(), clock(), paths, progress);
+        return RescueService.open(
+                ports.installer(), machine(), clock(), rancherServerOf(paths), paths, progress);
+    }
+
+    /// Returns the k3s or RKE2 server on this machine whose data is at one of the paths.
+    public Optional<RancherServer> rancherServerOf(List<Path> paths) {
+        return new EtcdDiscovery(Path.of("/")).serverOf(paths);
     }
 
     public AccessService access() {
@@ -280,6 +300,7 @@ public final class Services {
                 ports.connector(),
                 ports.stores(),
                 services.escrows(state),
+                nodeFiles(),
                 services::copies,
                 services::splitBrainsWith);
     }
@@ -306,7 +327,11 @@ public final class Services {
     }
 
     public BackupService backups(BackupScope scope) {
-        return new BackupService(clock(), scope);
+        return new BackupService(clock(), scope, nodeFiles());
+    }
+
+    private static NodeFileSource nodeFiles() {
+        return (cluster, host) -> new NodeFileAccess(cluster.node(host)).collect(cluster.spec());
     }
 
     public CaRotationService caRotation() {
@@ -326,18 +351,26 @@ public final class Services {
         return new ChangeService(
                 clusters,
                 ports.installer(),
-                repositories(),
-                ports.restoreTool(),
-                ports.stores(),
                 claims(),
-                this::backups);
+                storeAccess(),
+                lifecycleBackups(),
+                new RestoreLeftovers(ports.restoreTool()));
+    }
+
+    private ClusterStores storeAccess() {
+        return new StoreAccess(clusters, ports.stores());
+    }
+
+    private ClusterBackups lifecycleBackups() {
+        return new LifecycleBackups(repositories(), this::backups);
     }
 
     public ClusterCreator creator() {
         return new ClusterCreator(
                 clusters,
                 specs(),
-                ports.stores(),
+                storeAccess(),
+                lifecycleBackups(),
                 clock(),
                 changes(),
                 ports.installer(),
@@ -563,7 +596,7 @@ public final class Services {
     }
 
     public StatusService status() {
-        return new StatusService(clusters, ports.processor(), variables);
+        return new StatusService(clusters, ports.processor());
     }
 
     public VerifyService verification(BackupScope scope) {

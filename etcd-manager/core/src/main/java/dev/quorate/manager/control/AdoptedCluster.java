@@ -233,4 +233,10 @@ public final class AdoptedCluster extends Cluster {
         state().write(KnownMembers.without(endpoints, leftOut, clock().instant()));
         context.narrowTo(access);
     }
+
+    /// Updates the record with the progress of a restore on the nodes, which another machine may
+    /// have run.
+    public void catchUp() throws IOException, InterruptedException {
+        connector().nodes().catchUp(this);
+    }
 }

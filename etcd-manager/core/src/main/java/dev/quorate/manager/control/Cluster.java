@@ -52,6 +52,10 @@ public abstract sealed class Cluster implements AutoCloseable
     /// The timeout for probing one member. Only a hung member takes this long.
     public static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
 
+    /// The default time that a member has to respond to a status request. A member that misses it
+    /// is probed again with more time.
+    public static final Duration STATUS_TIMEOUT = Duration.ofSeconds(1);
+
     private final ManagerState managerState;
     private final StoredClusterState state;
     private final ClusterPki pki;

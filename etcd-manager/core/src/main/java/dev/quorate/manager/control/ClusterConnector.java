@@ -72,6 +72,9 @@ public record ClusterConnector(
     /// Creates the access to the nodes of an adopted cluster without contacting any of them.
     public interface NodesPort {
         NodeHosts connect(SshHost.Owner owner, ExternalSpec access);
+
+        /// Updates the cluster's record with the progress of a restore on its nodes.
+        default void catchUp(AdoptedCluster cluster) throws IOException, InterruptedException {}
     }
 
     public ClusterConnector withNodes(NodesPort other) {

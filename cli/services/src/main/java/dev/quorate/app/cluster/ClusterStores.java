@@ -1,0 +1,44 @@
+package dev.quorate.app.cluster;
+
+import dev.quorate.app.ProgressListener;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.value.StoreAddress;
+
+import java.io.IOException;
+import java.util.Optional;
+
+/// What the services of a cluster's lifecycle need to know about its backup stores. `StoreAccess`
+/// implements it in `backup/services`, which depends on this module.
+
+public interface ClusterStores {
+    /// Adds the settings that the environment supplies to an address, except credentials.
+    StoreAddress complete(StoreAddress address);
+
+    /// Completes an address, and keeps the settings of a stored one if that names the same bucket.
+    StoreAddress complete(StoreAddress address, StoreAddress stored);
+
+    /// Tries the stores that `desired` adds, and fails if the primary store cannot be used.
+    ///
+    /// @param current empty for a new cluster
+    void require(
+            Optional<ClusterSpec> current,
+            ClusterSpec desired,
+            boolean dryRun,
+            ProgressListener progress)
+            throws IOException, InterruptedException;
+
+    /// Tries the stores of a spec, and only warns.
+    void advise(ClusterSpec spec, boolean dryRun, ProgressListener progress)
+            throws IOException, InterruptedException;
+
+    /// Returns whether a store has backups under this cluster name that another key has signed.
+    boolean belongsToAnother(
+            StoreAddress address, String name, SigningKey key, ProgressListener progress)
+            throws IOException;
+
+    /// Says where the backups of a new cluster go, if those of an earlier one are in the default
+    /// store.
+    void noteLocation(Cluster cluster, ProgressListener progress) throws IOException;
+}
