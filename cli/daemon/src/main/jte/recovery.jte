@@ -4,7 +4,7 @@
 @param dev.quorate.app.status.LiveStatus.Entry entry
 @param Chart chart
 @param java.util.List<Lane> events
-@param dev.quorate.app.inventory.BackupTimeline timeline
+@param dev.quorate.app.activity.BackupTimeline timeline
 @param java.util.Optional<java.time.Instant> at
 @param String selection
 @template.layout(frame = frame, content = @`

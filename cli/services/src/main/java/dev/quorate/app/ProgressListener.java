@@ -1,7 +1,7 @@
 package dev.quorate.app;
 
 import dev.quorate.NoticeListener;
-import dev.quorate.backup.format.TransferListener;
+import dev.quorate.TransferListener;
 import dev.quorate.manager.apply.OperationListener;
 
 /// Receives progress from a service. A listener only displays; it never influences the work.

@@ -1,9 +1,9 @@
 package dev.quorate.restore;
 
-import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.format.TransferListener;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.snapshot.AuthState;
 import dev.quorate.backup.snapshot.rebuild.Trailer;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
 import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.restore.rebuild.StagedInputs;

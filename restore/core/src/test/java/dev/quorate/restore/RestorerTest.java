@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.catalog.Backup;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.RestoredData;

@@ -3,13 +3,13 @@ package dev.quorate.tests.local.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.status.ArchiverStatus.State;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd.ChangeOutcome;
 import dev.quorate.manager.etcd.Etcd.MembershipChange;
 import dev.quorate.manager.etcd.grpc.GrpcWatchClient;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.tests.support.EtcdProcess;
 import dev.quorate.tests.support.EtcdProcesses;

@@ -8,9 +8,9 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.AgeRecipients;
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.status.ArchiverStatus.State;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.host.local.ScratchDirectory;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

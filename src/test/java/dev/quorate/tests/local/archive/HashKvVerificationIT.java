@@ -4,11 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.Problem;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
 import dev.quorate.backup.format.PublishedDigest;
-import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.LogCatalog;
@@ -18,6 +17,7 @@ import dev.quorate.backup.log.segment.Segment;
 import dev.quorate.backup.verify.BackupVerifier;
 import dev.quorate.backup.verify.BackupVerifier.Verdict;
 import dev.quorate.backup.verify.VerifyOptions;
+import dev.quorate.manager.host.local.ScratchDirectory;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

@@ -1,10 +1,10 @@
 package dev.quorate.tests.local.archive;
 
+import dev.quorate.TransferListener;
 import dev.quorate.backup.archiver.BaseSnapshots;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.DigestKey;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.history.ArchiverFindings;
 import dev.quorate.backup.history.ContinuityRules;
 import dev.quorate.backup.history.EvidenceCollector;

@@ -2,13 +2,13 @@ package dev.quorate.tests.local.restores;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.format.TransferListener;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ForwardingStore;
 import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.restore.rebuild.StagedInputs;

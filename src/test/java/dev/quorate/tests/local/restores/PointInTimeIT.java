@@ -6,14 +6,14 @@ import static org.assertj.core.api.Assertions.within;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.format.PublishedDigest;
-import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.log.segment.Segment;
 import dev.quorate.backup.snapshot.rebuild.Trailer;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.restore.plan.RestoreChain;

@@ -2,7 +2,7 @@ package dev.quorate.tests.local.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.app.cluster.StoreTrial;
+import dev.quorate.app.backup.StoreTrial;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.OperatorException;
-import dev.quorate.app.cluster.StoreTrial;
+import dev.quorate.app.backup.StoreTrial;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;

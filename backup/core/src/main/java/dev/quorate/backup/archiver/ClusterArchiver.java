@@ -1,12 +1,12 @@
 package dev.quorate.backup.archiver;
 
 import dev.quorate.Clock;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.capture.SnapshotBackup;
 import dev.quorate.backup.capture.SourceSelector;
 import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.history.ArchiverFindings;
 import dev.quorate.backup.repository.BackupRepository;

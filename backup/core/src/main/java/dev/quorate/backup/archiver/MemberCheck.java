@@ -5,7 +5,6 @@ import dev.quorate.OperatorException;
 import dev.quorate.Stopwatch;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.DigestKey;
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.history.ContinuityRules;
 import dev.quorate.backup.history.HistoryEvidence;
 import dev.quorate.backup.history.MemberSnapshot;
@@ -15,6 +14,7 @@ import dev.quorate.backup.log.segment.ActiveSegment;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.host.local.ScratchDirectory;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

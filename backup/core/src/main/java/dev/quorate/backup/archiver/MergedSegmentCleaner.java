@@ -3,11 +3,11 @@ package dev.quorate.backup.archiver;
 import dev.quorate.Deadline;
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.repository.SnapshotUploader.Gate;
+import dev.quorate.manager.host.local.ScratchDirectory;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -6,7 +6,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
 import dev.quorate.Remedy;
-import dev.quorate.backup.format.TransferListener;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.snapshot.bolt.FileBytes;
 import dev.quorate.backup.snapshot.bolt.PageLayout;
 import dev.quorate.backup.snapshot.bolt.PageScanner;

@@ -10,7 +10,7 @@ import dev.quorate.Problem;
 import dev.quorate.Remedy;
 import dev.quorate.ShellText;
 import dev.quorate.Text;
-import dev.quorate.backup.format.TransferListener;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
 import dev.quorate.io.DurableFiles;

@@ -1,5 +1,6 @@
 package dev.quorate.backup.format;
 
+import dev.quorate.TransferListener;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.io.Sha256;
 

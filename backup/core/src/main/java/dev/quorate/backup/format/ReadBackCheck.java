@@ -5,6 +5,7 @@ import com.github.luben.zstd.ZstdInputStream;
 import com.google.common.io.ByteStreams;
 
 import dev.quorate.Problem;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 

@@ -3,10 +3,10 @@ package dev.quorate.backup.history;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.DigestKey;
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.observe.MemberView;
 
 import org.slf4j.LoggerFactory;

@@ -1,12 +1,12 @@
 package dev.quorate.backup.history;
 
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.host.local.ScratchDirectory;
 
 import java.io.BufferedOutputStream;
 import java.io.Closeable;

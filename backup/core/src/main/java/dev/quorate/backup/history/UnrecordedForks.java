@@ -2,9 +2,9 @@ package dev.quorate.backup.history;
 
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog.Entry;
+import dev.quorate.manager.host.local.ScratchDirectory;
 
 import java.io.IOException;
 import java.util.Comparator;

@@ -1,9 +1,8 @@
 package dev.quorate.backup.inspect;
 
 import dev.quorate.OperatorException;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.format.RevisionRange;
-import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.inspect.KeyEvent.Kind;
 import dev.quorate.backup.inspect.Timeline.LineageHistory;
@@ -18,6 +17,7 @@ import dev.quorate.backup.log.LogCursor;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.mvcc.KeyValue;
+import dev.quorate.manager.host.local.ScratchDirectory;
 
 import java.io.IOException;
 import java.nio.file.Files;

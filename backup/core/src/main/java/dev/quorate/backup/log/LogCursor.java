@@ -1,7 +1,6 @@
 package dev.quorate.backup.log;
 
 import dev.quorate.backup.format.Agreement;
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.LogCatalog.Run;
@@ -11,6 +10,7 @@ import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.log.segment.LeaseGrant;
 import dev.quorate.backup.log.segment.SegmentCursor;
 import dev.quorate.backup.log.segment.SegmentException;
+import dev.quorate.manager.host.local.ScratchDirectory;
 
 import org.jspecify.annotations.Nullable;
 

@@ -7,7 +7,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
-import dev.quorate.backup.format.TransferListener;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.repository.SnapshotUploader.Checked;
 import dev.quorate.backup.repository.SnapshotUploader.Draft;
 import dev.quorate.backup.store.ObjectSource;

@@ -2,15 +2,15 @@ package dev.quorate.backup.retention;
 
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.catalog.Manifest;
-import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.mvcc.RebuildException;
 import dev.quorate.backup.snapshot.rebuild.Rebuild;
 import dev.quorate.backup.snapshot.rebuild.RebuildResult;
 import dev.quorate.backup.verify.LogEventSource;
+import dev.quorate.manager.host.local.ScratchDirectory;
 
 import java.io.Closeable;
 import java.io.IOException;

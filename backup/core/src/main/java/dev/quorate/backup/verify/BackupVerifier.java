@@ -1,11 +1,10 @@
 package dev.quorate.backup.verify;
 
 import dev.quorate.Problem;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.VerificationEvidence;
 import dev.quorate.backup.catalog.VerificationRecord;
-import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
@@ -13,6 +12,7 @@ import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.verify.HashKvVerifier.Answer;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.host.local.ScratchDirectory;
 
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;

@@ -5,7 +5,6 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
 import dev.quorate.backup.format.Agreement;
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
@@ -17,6 +16,7 @@ import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.mvcc.HashKv;
 import dev.quorate.backup.snapshot.mvcc.RebuildException;
 import dev.quorate.backup.snapshot.rebuild.Rebuild;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.io.IOException;

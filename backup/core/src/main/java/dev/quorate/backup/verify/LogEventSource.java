@@ -1,12 +1,12 @@
 package dev.quorate.backup.verify;
 
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCursor;
 import dev.quorate.backup.snapshot.mvcc.Event;
 import dev.quorate.backup.snapshot.mvcc.EventSource;
+import dev.quorate.manager.host.local.ScratchDirectory;
 
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;

@@ -1,6 +1,7 @@
 package dev.quorate.backup.verify;
 
 import dev.quorate.Problem;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.archiver.PendingBaseSnapshot;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
@@ -8,8 +9,6 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.history.Branches;
@@ -28,6 +27,7 @@ import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.verify.BackupVerifier.Verdict;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;

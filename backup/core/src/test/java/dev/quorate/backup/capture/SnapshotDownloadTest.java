@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.capture.SnapshotDownload.Downloaded;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.snapshot.SnapshotBuilder;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.manager.etcd.Endpoint;

@@ -8,12 +8,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.catalog.Manifest.Encryption;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.PublishedDigest;
-import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.repository.BackupRepository;
@@ -23,6 +22,7 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.verify.BackupVerifier;
 import dev.quorate.backup.verify.VerifyOptions;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.junit.jupiter.api.AfterEach;

@@ -3,10 +3,9 @@ package dev.quorate.backup.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Problem;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.AgeRecipients;
-import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.RecoveryWindow;
@@ -26,6 +25,7 @@ import dev.quorate.backup.verify.RepositoryCheck;
 import dev.quorate.backup.verify.RepositoryCheck.LocalState;
 import dev.quorate.backup.verify.VerifyOptions;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.value.MemberId;
 
 import org.junit.jupiter.api.AfterEach;

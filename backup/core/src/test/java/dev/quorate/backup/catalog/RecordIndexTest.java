@@ -3,9 +3,8 @@ package dev.quorate.backup.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Problem;
-import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.format.SignedJson;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.segment.StoredCluster;
@@ -16,6 +15,7 @@ import dev.quorate.backup.repository.HourlyHistory;
 import dev.quorate.backup.store.ForwardingStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.host.local.ScratchDirectory;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

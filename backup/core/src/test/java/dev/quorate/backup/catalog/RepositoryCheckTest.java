@@ -8,9 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.format.BackupId;
-import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.segment.LocalSegment;
@@ -23,6 +22,7 @@ import dev.quorate.backup.store.ForwardingStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.verify.BackupVerifier.Verdict;
 import dev.quorate.backup.verify.HighWatermark;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.state.LockManager;
 

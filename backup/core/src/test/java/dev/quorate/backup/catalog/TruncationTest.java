@@ -6,12 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.luben.zstd.Zstd;
 
+import dev.quorate.TransferListener;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.PublishedDigest;
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.SignedJson;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.repository.AgeTestKeys;
@@ -24,6 +23,7 @@ import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.io.Sha256;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.junit.jupiter.api.AfterEach;

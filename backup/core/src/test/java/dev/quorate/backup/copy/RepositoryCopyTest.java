@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.Problem;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.archiver.MergedSegmentCleaner;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.ClusterManifest;
@@ -17,9 +18,7 @@ import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.VerificationEvidence;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.BackupId;
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.SignedJson;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
@@ -51,6 +50,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.fence.Claim;
 import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.host.fence.SettingsVersion;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
 

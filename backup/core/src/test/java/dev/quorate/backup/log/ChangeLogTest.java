@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.log.LogCatalog.Unusable;
 import dev.quorate.backup.log.segment.ChainHash;
 import dev.quorate.backup.log.segment.ChainKey;
@@ -19,6 +18,7 @@ import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.junit.jupiter.api.BeforeEach;

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.log.segment.ActiveSegment;
 import dev.quorate.backup.log.segment.LocalSegment;
 import dev.quorate.backup.log.segment.Segments;
@@ -16,6 +15,7 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.GoldenBackup;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.junit.jupiter.api.AfterEach;

@@ -3,8 +3,8 @@ package dev.quorate.backup.repository;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.TransferListener;
 import dev.quorate.backup.catalog.DrillRecords;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.log.segment.StoredCluster;
 import dev.quorate.backup.store.ObjectKey;
 

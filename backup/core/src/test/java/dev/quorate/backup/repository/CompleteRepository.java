@@ -6,6 +6,7 @@ import static dev.quorate.backup.repository.GoldenBackup.NOON;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.TransferListener;
 import dev.quorate.backup.catalog.ArchiveMatch;
 import dev.quorate.backup.catalog.BranchChoice;
 import dev.quorate.backup.catalog.Catalog;
@@ -17,9 +18,7 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.copy.RepositoryCopy;
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.SignedJson;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.log.segment.ChainKey;
@@ -39,6 +38,7 @@ import dev.quorate.io.DigestSet;
 import dev.quorate.manager.host.fence.Claim;
 import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.host.fence.SettingsVersion;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.Incarnation;

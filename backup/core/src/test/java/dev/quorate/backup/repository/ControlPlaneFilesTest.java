@@ -3,15 +3,15 @@ package dev.quorate.backup.repository;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.TransferListener;
 import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.copy.RepositoryCopy;
 import dev.quorate.backup.encryption.AgeIdentities;
-import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.repository.ControlPlaneFiles.Version;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.verify.HighWatermark;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.junit.jupiter.api.BeforeEach;

@@ -1,11 +1,11 @@
 package dev.quorate.backup.repository;
 
+import dev.quorate.TransferListener;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.Manifest.Source;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.repository.SnapshotUploader.Checked;
 import dev.quorate.backup.repository.SnapshotUploader.Context;
 import dev.quorate.backup.repository.SnapshotUploader.Draft;

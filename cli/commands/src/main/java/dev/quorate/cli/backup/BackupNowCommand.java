@@ -4,7 +4,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.BackupService;
-import dev.quorate.app.status.IncompleteLifecycle;
+import dev.quorate.app.cluster.IncompleteLifecycle;
 import dev.quorate.cli.option.WaitOptions;
 import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;

@@ -1,7 +1,7 @@
 package dev.quorate.cli.certs;
 
-import dev.quorate.app.certs.SigningKeyRotation;
-import dev.quorate.app.kit.KitUpdate;
+import dev.quorate.app.cluster.KitUpdate;
+import dev.quorate.app.takeover.SigningKeyRotation;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.EndorsementView;
 import dev.quorate.cli.command.Terminal;

@@ -8,7 +8,7 @@ import dev.quorate.app.adoption.AdoptionOutcome;
 import dev.quorate.app.adoption.AdoptionPlanner;
 import dev.quorate.app.adoption.Baseline;
 import dev.quorate.app.adoption.RepairOptIn;
-import dev.quorate.app.kit.KitUpdate;
+import dev.quorate.app.cluster.KitUpdate;
 import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.app.takeover.ManagerRecovery;
 import dev.quorate.app.wiring.Services;

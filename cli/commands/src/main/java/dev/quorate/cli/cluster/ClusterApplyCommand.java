@@ -8,7 +8,7 @@ import dev.quorate.app.certs.CertificateService;
 import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.ChangeResult;
 import dev.quorate.app.cluster.ClusterService;
-import dev.quorate.app.kit.KitUpdate;
+import dev.quorate.app.cluster.KitUpdate;
 import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.KitWriterOption;

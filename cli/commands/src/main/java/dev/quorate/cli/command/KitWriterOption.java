@@ -1,8 +1,8 @@
 package dev.quorate.cli.command;
 
 import dev.quorate.SafetyCheck;
+import dev.quorate.app.cluster.KitUpdate;
 import dev.quorate.app.kit.AdoptionKit;
-import dev.quorate.app.kit.KitUpdate;
 import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.OverrideOptions;

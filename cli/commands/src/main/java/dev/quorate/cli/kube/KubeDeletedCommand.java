@@ -1,7 +1,7 @@
 package dev.quorate.cli.kube;
 
 import dev.quorate.Text;
-import dev.quorate.app.backup.KubeDeletionService;
+import dev.quorate.app.kube.KubeDeletionService;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.cli.command.BaseCommand;

@@ -2,7 +2,7 @@ package dev.quorate.cli.member;
 
 import dev.quorate.Text;
 import dev.quorate.app.ResultJson.Items;
-import dev.quorate.app.cluster.QuarantineService;
+import dev.quorate.app.recovery.QuarantineService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;

@@ -1,7 +1,7 @@
 package dev.quorate.web.pages;
 
 import dev.quorate.app.activity.BackupDay;
-import dev.quorate.app.inventory.BackupTimeline;
+import dev.quorate.app.activity.BackupTimeline;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.MemberStatus;
 import dev.quorate.backup.status.RepositorySummary;

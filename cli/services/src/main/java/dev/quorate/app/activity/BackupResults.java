@@ -1,6 +1,6 @@
 package dev.quorate.app.activity;
 
-import dev.quorate.app.inventory.BackupTimeline.Drill;
+import dev.quorate.app.activity.BackupTimeline.Drill;
 import dev.quorate.backup.schedule.JobRun;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.ScheduleRecords;

@@ -13,7 +13,7 @@ import dev.quorate.app.activity.RestoreAdvice.Command;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.DeletionBurst;
 import dev.quorate.app.backup.KeyHistoryService;
-import dev.quorate.app.backup.KubeDeletionService;
+import dev.quorate.app.kube.KubeDeletionService;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.backup.inspect.HistoryQuery;

@@ -1,6 +1,6 @@
 package dev.quorate.app.adoption;
 
-import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.ExternalSpec;
 
 import java.io.IOException;

@@ -6,7 +6,7 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
-import dev.quorate.app.status.IncompleteLifecycle;
+import dev.quorate.app.cluster.IncompleteLifecycle;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedCluster;

@@ -4,7 +4,6 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.app.adoption.ConnectionCheck.Result;
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotVerdict;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
@@ -16,6 +15,7 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.ExternalSpec;
 
 import java.io.IOException;

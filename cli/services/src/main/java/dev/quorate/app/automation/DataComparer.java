@@ -1,6 +1,6 @@
 package dev.quorate.app.automation;
 
-import dev.quorate.app.status.model.DataComparison;
+import dev.quorate.app.cluster.DataComparison;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberHash;

@@ -10,7 +10,6 @@ import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;

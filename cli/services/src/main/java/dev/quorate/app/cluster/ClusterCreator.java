@@ -15,8 +15,6 @@ import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.kit.KitUpdate;
-import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.control.Cluster;

@@ -6,7 +6,6 @@ import dev.quorate.ShellText;
 import dev.quorate.Subcommand;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.status.OutdatedSpec;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedCluster;

@@ -2,17 +2,17 @@ package dev.quorate.app.jobs;
 
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
+import dev.quorate.TransferListener;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.backup.LastBackup;
-import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.backup.verify.RepositoryCheck;
 import dev.quorate.backup.verify.RepositoryCheck.LocalState;
 import dev.quorate.backup.verify.VerifyOptions;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.ClusterSpec.VerificationSettings;
 
 import java.io.IOException;

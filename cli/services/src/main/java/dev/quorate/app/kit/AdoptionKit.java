@@ -1,5 +1,7 @@
 package dev.quorate.app.kit;
 
+import dev.quorate.app.cluster.KitUpdate;
+
 import java.util.Optional;
 
 /// The recovery kit that an adoption was given.

@@ -9,6 +9,7 @@ import dev.quorate.RemedyRenderer;
 import dev.quorate.SafetyCheck;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.cluster.KitUpdate;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;

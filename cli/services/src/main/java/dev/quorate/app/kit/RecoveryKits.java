@@ -6,6 +6,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.app.Clusters;
+import dev.quorate.app.cluster.KitUpdate;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.certs.SigningKey;

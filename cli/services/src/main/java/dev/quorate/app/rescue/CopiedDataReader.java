@@ -1,8 +1,8 @@
 package dev.quorate.app.rescue;
 
 import dev.quorate.backup.foreign.TemporaryDirectory;
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.manager.host.DataFiles;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.observe.data.DataCheck;
 import dev.quorate.manager.observe.data.DataDiagnosis;
 import dev.quorate.manager.spec.HostSpec;

@@ -2,8 +2,8 @@ package dev.quorate.app.rescue;
 
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.jspecify.annotations.Nullable;

@@ -3,6 +3,8 @@ package dev.quorate.app.status;
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
+import dev.quorate.app.cluster.IncompleteLifecycle;
+import dev.quorate.app.cluster.OutdatedSpec;
 import dev.quorate.app.status.model.ClusterFacts.Diagnosis;
 import dev.quorate.app.status.model.MemberStatus;
 import dev.quorate.manager.control.AdoptedCluster;

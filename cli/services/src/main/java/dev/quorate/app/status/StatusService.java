@@ -7,6 +7,7 @@ import dev.quorate.Text;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.cluster.IncompleteLifecycle;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.ClusterStatus;

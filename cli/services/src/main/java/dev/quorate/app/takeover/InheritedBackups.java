@@ -4,7 +4,6 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
-import dev.quorate.app.backup.SuccessorKey;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.EndorsementScan;

@@ -12,8 +12,6 @@ import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClaimService;
 import dev.quorate.app.backup.ClusterStore;
-import dev.quorate.app.backup.SuccessorKey;
-import dev.quorate.app.certs.SigningKeyRotation;
 import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.app.cluster.Timeouts;

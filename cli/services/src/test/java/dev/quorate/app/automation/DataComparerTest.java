@@ -2,7 +2,7 @@ package dev.quorate.app.automation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.app.status.model.DataComparison;
+import dev.quorate.app.cluster.DataComparison;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.spec.value.MemberId;
 

@@ -1,6 +1,6 @@
 package dev.quorate.restore.drill;
 
-import dev.quorate.backup.format.TransferListener;
+import dev.quorate.TransferListener;
 import dev.quorate.restore.plan.RestoreTarget;
 
 /// Keeps secrets out of drill records, which are not encrypted. For encrypted backups it omits key

@@ -5,12 +5,12 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
-import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.format.TransferListener;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.LogCursor;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.snapshot.mvcc.EventSource;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.restore.plan.Resolution;
 import dev.quorate.restore.plan.RestoreChain;
 

@@ -3,12 +3,12 @@ package dev.quorate.restore.rebuild;
 import dev.quorate.BackgroundTask;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.format.TransferListener;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.rebuild.Rebuild;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.restore.plan.RestoreChain;
 
 import org.jspecify.annotations.Nullable;

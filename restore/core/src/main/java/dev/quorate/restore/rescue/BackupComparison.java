@@ -2,11 +2,11 @@ package dev.quorate.restore.rescue;
 
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.mvcc.HashKv;
 import dev.quorate.backup.snapshot.mvcc.KeyValue;
+import dev.quorate.manager.host.local.ScratchDirectory;
 
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package dev.quorate.restore.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.backup.format.TransferListener;
+import dev.quorate.TransferListener;
 import dev.quorate.restore.plan.RestoreTarget;
 
 import org.junit.jupiter.api.Test;

@@ -1,5 +1,6 @@
 package dev.quorate.restore.simulation;
 
+import dev.quorate.TransferListener;
 import dev.quorate.backup.archiver.ArchiveSettings;
 import dev.quorate.backup.archiver.ArchiverSetup;
 import dev.quorate.backup.archiver.BaseSnapshots.Base;
@@ -10,8 +11,6 @@ import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.ChangeLog;
@@ -22,6 +21,7 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.verify.RepositoryCheck;
 import dev.quorate.backup.verify.VerifyOptions;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.simulation.Violation;
 import dev.quorate.manager.spec.value.Incarnation;

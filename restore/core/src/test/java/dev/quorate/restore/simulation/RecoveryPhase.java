@@ -2,8 +2,8 @@ package dev.quorate.restore.simulation;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.log.RecoveryWindow.Range;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.snapshot.rebuild.Trailer;

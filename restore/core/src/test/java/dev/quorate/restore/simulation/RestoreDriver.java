@@ -1,6 +1,6 @@
 package dev.quorate.restore.simulation;
 
-import dev.quorate.backup.format.TransferListener;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.io.Sha256;

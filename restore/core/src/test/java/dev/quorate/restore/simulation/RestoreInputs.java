@@ -1,9 +1,9 @@
 package dev.quorate.restore.simulation;
 
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.restore.plan.LogSearch;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestorePointResolver;

@@ -1,9 +1,9 @@
 package dev.quorate.restore.simulation;
 
+import dev.quorate.TransferListener;
 import dev.quorate.backup.catalog.Manifest.Source;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader.Checked;
 import dev.quorate.backup.repository.SnapshotUploader.Context;

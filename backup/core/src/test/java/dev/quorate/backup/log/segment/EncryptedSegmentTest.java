@@ -8,7 +8,6 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.PublishedDigest;
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.segment.SegmentException.Kind;
@@ -17,6 +16,7 @@ import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.junit.jupiter.api.BeforeEach;

@@ -2,14 +2,13 @@ package dev.quorate.backup.log.segment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.TransferListener;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.RecoveryWindow;
@@ -25,6 +24,7 @@ import dev.quorate.backup.verify.RepositoryCheck.LocalState;
 import dev.quorate.backup.verify.VerificationReport;
 import dev.quorate.backup.verify.VerifyOptions;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.IOException;

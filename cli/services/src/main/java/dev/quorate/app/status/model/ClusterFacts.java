@@ -3,6 +3,7 @@ package dev.quorate.app.status.model;
 import dev.quorate.Problem;
 import dev.quorate.Remedy;
 import dev.quorate.RemedyStep;
+import dev.quorate.app.cluster.DataComparison;
 import dev.quorate.backup.history.CurrentLineage;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.HistoryFindings.BranchSummary;

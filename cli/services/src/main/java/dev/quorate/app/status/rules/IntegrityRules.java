@@ -2,11 +2,11 @@ package dev.quorate.app.status.rules;
 
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
+import dev.quorate.app.cluster.DataComparison;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.Condition.Severity;
-import dev.quorate.app.status.model.DataComparison;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.Branch;
 import dev.quorate.backup.history.CurrentLineage;

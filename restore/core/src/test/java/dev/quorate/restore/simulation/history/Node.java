@@ -1,11 +1,11 @@
 package dev.quorate.restore.simulation.history;
 
 import dev.quorate.Clock;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.capture.SnapshotBackup;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;

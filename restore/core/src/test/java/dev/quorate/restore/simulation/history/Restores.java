@@ -1,7 +1,7 @@
 package dev.quorate.restore.simulation.history;
 
+import dev.quorate.TransferListener;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.history.BranchSelector;
 import dev.quorate.backup.history.LiveContent;
 import dev.quorate.backup.history.StoredHistory;

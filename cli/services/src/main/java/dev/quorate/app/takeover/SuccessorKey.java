@@ -1,4 +1,4 @@
-package dev.quorate.app.backup;
+package dev.quorate.app.takeover;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;

@@ -1,10 +1,8 @@
-package dev.quorate.app.wiring;
+package dev.quorate.app.backup;
 
 import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.cluster.ClusterStores;
-import dev.quorate.app.cluster.StoreAdmission;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.certs.SigningKey;

@@ -1,4 +1,4 @@
-package dev.quorate.app.cluster;
+package dev.quorate.app.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

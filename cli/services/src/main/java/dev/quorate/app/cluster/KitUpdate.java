@@ -1,4 +1,4 @@
-package dev.quorate.app.kit;
+package dev.quorate.app.cluster;
 
 import dev.quorate.NoticeListener;
 import dev.quorate.manager.spec.ClusterSpec;

@@ -1,4 +1,4 @@
-package dev.quorate.app.cluster;
+package dev.quorate.app.backup;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.NoticeListener;

@@ -1,4 +1,4 @@
-package dev.quorate.app.inventory;
+package dev.quorate.app.activity;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 

@@ -1,4 +1,4 @@
-package dev.quorate.app.status;
+package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;

@@ -1,6 +1,4 @@
-package dev.quorate.backup.format;
-
-import dev.quorate.NoticeListener;
+package dev.quorate;
 
 /// Receives progress updates for long transfers.
 public interface TransferListener extends NoticeListener {

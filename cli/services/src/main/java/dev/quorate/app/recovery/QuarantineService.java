@@ -1,4 +1,4 @@
-package dev.quorate.app.cluster;
+package dev.quorate.app.recovery;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.ErrorText;

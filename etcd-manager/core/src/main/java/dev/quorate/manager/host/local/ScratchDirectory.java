@@ -1,9 +1,8 @@
-package dev.quorate.backup.format;
+package dev.quorate.manager.host.local;
 
 import dev.quorate.OperatorException;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
-import dev.quorate.manager.host.local.ProcessStart;
 
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;

@@ -1,4 +1,4 @@
-package dev.quorate.app.backup;
+package dev.quorate.app.kube;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
@@ -6,6 +6,9 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.HistoryEntry;
+import dev.quorate.app.backup.KeyHistoryService;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.TimelinePart;

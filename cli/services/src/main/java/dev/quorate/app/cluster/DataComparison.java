@@ -1,4 +1,4 @@
-package dev.quorate.app.status.model;
+package dev.quorate.app.cluster;
 
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.StateRecord;

@@ -1,4 +1,4 @@
-package dev.quorate.app.certs;
+package dev.quorate.app.takeover;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
@@ -17,9 +17,8 @@ import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.backup.RecoveryCommand;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.backup.StoreChoice;
-import dev.quorate.app.backup.SuccessorKey;
+import dev.quorate.app.cluster.IncompleteLifecycle;
 import dev.quorate.app.inventory.InventoryService;
-import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;

@@ -1,10 +1,9 @@
-package dev.quorate.backup.format;
+package dev.quorate.manager.host.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.OperatorException;
-import dev.quorate.manager.host.local.ProcessStart;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

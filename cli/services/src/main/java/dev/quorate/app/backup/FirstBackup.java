@@ -1,4 +1,4 @@
-package dev.quorate.app.cluster;
+package dev.quorate.app.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
@@ -7,12 +7,6 @@ import dev.quorate.OperatorException;
 import dev.quorate.Subcommand;
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.backup.BackupInfo;
-import dev.quorate.app.backup.BackupScope;
-import dev.quorate.app.backup.BackupService;
-import dev.quorate.app.backup.RecoveryCommand;
-import dev.quorate.app.backup.Repositories;
-import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 
