@@ -40,8 +40,10 @@ final class ArchitectureRules {
     private static final Pattern LAYER = Pattern.compile("dev\\.quorate\\.(\\w+)(\\..*)?");
     private static final Pattern APP_PACKAGE =
             Pattern.compile("dev\\.quorate\\.app\\.(\\w+)(\\..*)?");
+
+    /// The hosts use `claim.model` and `claim.host`, so these count as `model` and `host`.
     private static final Pattern MANAGER_PACKAGE =
-            Pattern.compile("dev\\.quorate\\.manager\\.(\\w+)(\\..*)?");
+            Pattern.compile("dev\\.quorate\\.manager\\.(?:claim\\.(?=host|model))?(\\w+)(\\..*)?");
 
     /// The top-level packages, lowest first. Each may use those before it, and `dev.quorate`
     /// itself.
@@ -57,21 +59,27 @@ final class ArchitectureRules {
                     entry("json", Set.of("spec")),
                     entry("etcd", Set.of("spec")),
                     entry("release", Set.of("spec", "json")),
-                    entry("host", Set.of("spec", "release")),
-                    entry("observe", Set.of("spec", "etcd", "host", "release")),
+                    entry("model", Set.of("spec")),
+                    entry("host", Set.of("spec", "model", "release")),
+                    entry("observe", Set.of("spec", "model", "etcd", "host", "release")),
                     entry("plan", Set.of("spec", "observe")),
                     entry("state", Set.of("spec", "json", "etcd", "host", "observe", "plan")),
+                    entry(
+                            "claim",
+                            Set.of("spec", "json", "model", "host", "observe", "plan", "state")),
                     entry(
                             "apply",
                             Set.of("spec", "etcd", "host", "release", "observe", "plan", "state")),
                     entry(
                             "node",
-                            Set.of("spec", "etcd", "host", "observe", "plan", "state", "apply")),
+                            Set.of(
+                                    "spec", "model", "etcd", "host", "observe", "plan", "state",
+                                    "claim", "apply")),
                     entry(
                             "control",
                             Set.of(
-                                    "node", "spec", "json", "etcd", "host", "release", "observe",
-                                    "plan", "state", "apply", "replace")),
+                                    "node", "spec", "json", "model", "etcd", "host", "release",
+                                    "observe", "plan", "state", "claim", "apply", "replace")),
                     entry(
                             "replace",
                             Set.of(
@@ -80,7 +88,7 @@ final class ArchitectureRules {
 
     /// The packages of `app` that many features need, lowest first. Each uses only those before it.
     private static final List<String> APP_CORE =
-            List.of("kit", "host", "backup", "status", "inventory", "cluster");
+            List.of("host", "cluster", "kit", "backup", "status", "inventory");
 
     /// Each library, and the packages below `dev.quorate` that may use it.
     static final Map<String, List<String>> LIBRARIES =

@@ -11,6 +11,7 @@ import com.tngtech.archunit.core.domain.JavaFieldAccess;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 
+import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.manager.spec.value.ClusterVersion;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
@@ -205,6 +206,15 @@ class ArchitectureTest {
 
         // Their JSON has an empty string for "none".
         assertThat(files).containsOnly("ArchiverHeartbeat.java", "ClusterStatus.java");
+    }
+
+    /// The window is computed from the catalog, and the catalog only lists what a store has.
+    @Test
+    void logCatalogDoesNotKnowTheRecoveryWindow() {
+        assertThat(product.get(LogCatalog.class).getDirectDependenciesFromSelf())
+                .isNotEmpty()
+                .noneMatch(dependency ->
+                        dependency.getTargetClass().getName().contains("RecoveryWindow"));
     }
 
     static Set<String> productRules() {

@@ -41,6 +41,10 @@ import java.util.TreeMap;
 
 /// Generates the OpenAPI document from the paths below and their result records.
 final class OpenApi {
+    /// The schemas whose records have been renamed since their publication.
+    private static final Map<String, String> PUBLISHED_NAMES =
+            Map.of("MissingRange", "RecoveryWindowMissingRange");
+
     private static final String CLUSTER = "/clusters/{name}";
     private static final Parameter FROM =
             new Parameter("from", "Start of the range (default: a day before `to`)", false);
@@ -254,7 +258,8 @@ final class OpenApi {
         if (!record.isRecord()) {
             throw new IllegalArgumentException("no schema for " + record);
         }
-        var name = record.getName().replaceAll(".*\\.|OpenApi|Service|\\$", "");
+        String derived = record.getName().replaceAll(".*\\.|OpenApi|Service|\\$", "");
+        String name = PUBLISHED_NAMES.getOrDefault(derived, derived);
         if (!schemas.containsKey(name)) {
             var schema = type("object");
             schemas.put(name, schema);

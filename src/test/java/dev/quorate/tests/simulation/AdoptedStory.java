@@ -2,6 +2,7 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.claim.SettingsConfirmation;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.observe.NodeView.Activity;
 import dev.quorate.manager.simulation.ModelNode;
@@ -13,7 +14,6 @@ import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.state.directory.ManagerState;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Directories;
 

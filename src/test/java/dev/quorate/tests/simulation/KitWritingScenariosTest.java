@@ -3,6 +3,7 @@ package dev.quorate.tests.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.kit.RecoveryKit;
+import dev.quorate.manager.claim.ClaimState;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -472,7 +473,7 @@ class KitWritingScenariosTest {
                     assertThat(fingerprint(story.deployment))
                             .isEqualTo(RecoveryKit.read(saved).fingerprint());
                     assertThat(kit(story.deployment)).hasSameTextualContentAs(saved);
-                    assertThat(state(story.deployment).claims().recorded().claim().number())
+                    assertThat(new ClaimState(state(story.deployment)).recorded().claim().number())
                             .as("the claim after two takeovers")
                             .isEqualTo(2);
                     assertThat(story.run(adopt).expect(0).err()).doesNotContain("Takeover");

@@ -260,7 +260,7 @@ class PlantedServiceBugsTest {
                                         "adoption/AdoptionService",
                                         "Trust trust = plan.baseline().trust();",
                                         "Trust trust = plan.baseline().trust(); caller ="
-                                            + " caller.confirming(dev.quorate.manager.state.directory.SettingsConfirmation.of(clusters.registry().adoptedBefore(spec.name()).isEmpty()"
+                                            + " caller.confirming(dev.quorate.manager.claim.SettingsConfirmation.of(clusters.registry().adoptedBefore(spec.name()).isEmpty()"
                                             + " ? java.util.List.of() :"
                                             + " clusters.managerState().clusterDirectory(spec.name()).settings().weakenings(spec)));")),
                         SettingsSimulationTest.class,

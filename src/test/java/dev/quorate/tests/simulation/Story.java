@@ -2,6 +2,7 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.claim.SettingsConfirmation;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.simulation.Violation;
 import dev.quorate.manager.spec.AdoptedSpec;
@@ -10,7 +11,6 @@ import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.state.directory.ManagerState;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.tests.local.gameday.GameDay;
 import dev.quorate.tests.local.gameday.Manager;
 import dev.quorate.tests.local.gameday.Scenario;

@@ -8,10 +8,11 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.fs.DirectoryStore;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.claim.SettingsConfirmation;
+import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.codec.SpecReader;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.support.CommandRun;
 
@@ -177,8 +178,8 @@ class TakeBackScenariosTest {
                             .orThrow()
                             .withRecipients(List.of());
             var fields = new TreeSet<String>();
-            state.settings().weakenings(plain).forEach(change -> fields.add(change.field()));
-            state.settings().store(plain, new SettingsConfirmation(fields));
+            new SettingsGate(state).weakenings(plain).forEach(change -> fields.add(change.field()));
+            new SettingsGate(state).store(plain, new SettingsConfirmation(fields));
             story.run("backup now");
 
             assertThat(story.run(TAKE_BACK + " --dry-run").expect(0).err())

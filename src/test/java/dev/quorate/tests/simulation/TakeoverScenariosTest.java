@@ -5,12 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.repository.StoreClaims;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.model.Claim;
+import dev.quorate.manager.claim.model.ClaimRecord;
+import dev.quorate.manager.claim.model.FencingToken;
+import dev.quorate.manager.claim.model.ObservedToken;
+import dev.quorate.manager.claim.model.SettingsVersion;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.host.fence.Claim;
-import dev.quorate.manager.host.fence.ClaimRecord;
-import dev.quorate.manager.host.fence.FencingToken;
-import dev.quorate.manager.host.fence.ObservedToken;
-import dev.quorate.manager.host.fence.SettingsVersion;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -72,7 +73,7 @@ class TakeoverScenariosTest {
     /// Signs a later token with the manager's key, as a copy of its state would.
     private static void publishLaterToken(Deployment deployment, StoredClusterState state)
             throws IOException {
-        FencingToken own = state.claims().current().token();
+        FencingToken own = new ClaimState(state).current().token();
         var settings =
                 new SettingsVersion(9, "abcdef", own.settings().cas(), own.settings().recipients());
         var stored =
@@ -88,7 +89,7 @@ class TakeoverScenariosTest {
 
     /// Gives the nodes settings that the store lacks, with the same recipients.
     private static void changeSettingsWithoutTheStore(AdoptedStory story) throws Exception {
-        state(story.manager).claims().advance();
+        new ClaimState(state(story.manager)).advance();
         try (var _ = story.deployment.unmountStore()) {
             story.run("cluster take-over").expect(3);
         }
@@ -146,8 +147,7 @@ class TakeoverScenariosTest {
             changeSettingsWithoutTheStore(story);
             story.manager.rollBackState(copy);
             var _ =
-                    state(story.manager)
-                            .claims()
+                    new ClaimState(state(story.manager))
                             .compare(
                                     List.of(
                                             ObservedToken.onHost(
@@ -215,7 +215,7 @@ class TakeoverScenariosTest {
             machine.rollBackState(copy);
             String uid = state(machine).record().uid();
 
-            atPrompt(machine, () -> state(machine).claims().advance());
+            atPrompt(machine, () -> new ClaimState(state(machine)).advance());
             assertThat(story.run(adopt).err()).contains(STATE_CHANGED);
             atPrompt(
                     machine,
@@ -257,7 +257,7 @@ class TakeoverScenariosTest {
             story.run("certs rotate-signing-key").expect(0);
             story.day.saveFingerprint();
             machine.rollBackState(copy);
-            atPrompt(machine, () -> state(machine).claims().advance());
+            atPrompt(machine, () -> new ClaimState(state(machine)).advance());
 
             assertThat(story.run(story.day.recoverManager()).err())
                     .contains(STATE_CHANGED)
@@ -270,7 +270,7 @@ class TakeoverScenariosTest {
             throws IOException {
         playAdopted(story -> {
             StoredClusterState state = state(story.manager);
-            state.claims().inheritNextToken(ClaimRecord.Role.RESTORE_ONLY);
+            new ClaimState(state).inheritNextToken(ClaimRecord.Role.RESTORE_ONLY);
             String changed = Files.readString(state.specFile()).replace("127.0.0.3", "127.0.0.4");
             atPrompt(story.manager, () -> Files.writeString(state.specFile(), changed));
 

@@ -6,6 +6,7 @@ import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.repository.StoreClaims;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.claim.ClaimState;
 import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -260,7 +261,7 @@ class WeakeningScenariosTest {
         var forged =
                 new StoreClaims.Stored(
                         cluster.record().uid(),
-                        cluster.claims().current().token(),
+                        new ClaimState(cluster).current().token(),
                         yaml.replace("window: 14d", "window: 200d"));
         SigningKey leaked = ClusterPki.open(cluster.pki()).signer();
         Files.delete(claimFile(story));

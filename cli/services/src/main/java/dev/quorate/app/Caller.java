@@ -1,7 +1,7 @@
 package dev.quorate.app;
 
+import dev.quorate.manager.claim.SettingsConfirmation;
 import dev.quorate.manager.state.LockManager.Holder;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.manager.state.etcd.EtcdStateSettings;
 
 import java.util.Map;

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.quorate.Checkout;
 import dev.quorate.ShellText;
 import dev.quorate.app.host.DataProcedure;
+import dev.quorate.manager.claim.model.ClaimRecord;
 import dev.quorate.manager.host.GuardScript;
 import dev.quorate.manager.host.HostScript;
-import dev.quorate.manager.host.fence.ClaimRecord;
 import dev.quorate.tests.support.hosts.Workstation;
 
 import org.junit.jupiter.api.BeforeEach;

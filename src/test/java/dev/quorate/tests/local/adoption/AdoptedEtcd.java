@@ -4,9 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.quorate.manager.claim.ClaimState;
 import dev.quorate.manager.spec.local.TestPorts;
-import dev.quorate.manager.state.directory.ClaimState;
 import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Directories;
 import dev.quorate.tests.support.ExternalEtcd;
@@ -259,8 +260,9 @@ public final class AdoptedEtcd {
     /// A real clone has an identical spec. The other port must not count as a newer one.
     private static void keepSettingsVersion(Quorate machine) throws IOException {
         ClaimState claims =
-                ManagerState.open(machine.stateRoot()).cluster("prod").orElseThrow().claims();
-        Path file = machine.stateRoot().resolve("clusters/prod").resolve(ClaimState.FILE);
+                new ClaimState(
+                        ManagerState.open(machine.stateRoot()).cluster("prod").orElseThrow());
+        Path file = machine.stateRoot().resolve("clusters/prod").resolve(StoredClusterState.CLAIM);
         String original = Files.readString(file);
         String digest = claims.recorded().digest();
         Files.writeString(file, original.replace(digest, claims.current().digest()));

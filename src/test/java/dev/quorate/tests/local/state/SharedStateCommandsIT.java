@@ -7,9 +7,12 @@ import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.certs.CaRotation;
 import dev.quorate.certs.ClusterPki;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.SettingsConfirmation;
+import dev.quorate.manager.claim.SettingsGate;
+import dev.quorate.manager.claim.model.ClaimRecord;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
-import dev.quorate.manager.host.fence.ClaimRecord;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.local.TestPorts;
@@ -17,7 +20,6 @@ import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.ManagerState;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.tests.local.adoption.AdoptedEtcd;
 import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.InProcessCli;
@@ -279,10 +281,7 @@ class SharedStateCommandsIT {
         // `cluster apply` would connect to the node.
         var services = context("b", "itself");
         try {
-            services.clusters()
-                    .managerState()
-                    .clusterDirectory("own")
-                    .settings()
+            new SettingsGate(services.clusters().managerState().clusterDirectory("own"))
                     .store(
                             new SpecReader(directory).readStored("", spec).orThrow(),
                             SettingsConfirmation.NONE);
@@ -350,8 +349,8 @@ class SharedStateCommandsIT {
         ClaimRecord claim;
         try (var cluster = registry.prepare(((ManagedSpec) spec), "", Optional.empty())) {
             ca = cluster.pki().clientCaCertificate();
-            cluster.state().claims().raise(List.of(), new SecureRandom(), "a");
-            claim = cluster.state().claims().current();
+            new ClaimState(cluster.state()).raise(List.of(), new SecureRandom(), "a");
+            claim = new ClaimState(cluster.state()).current();
         }
         files.succeed("state", "migrate", "--to", state.url("pki"), "--yes");
         var a = context("a", "pki");
@@ -360,7 +359,7 @@ class SharedStateCommandsIT {
         try (var first = a.clusters().open("managed");
                 var second = b.clusters().open("managed")) {
             assertThat(second.pki().clientCa().certificate()).isEqualTo(ca);
-            assertThat(second.state().claims().current()).isEqualTo(claim);
+            assertThat(new ClaimState(second.state()).current()).isEqualTo(claim);
             var day = Duration.ofDays(1);
             var issued = first.pki().issueClient("app", day, Instant.now()).read().certificate();
             assertThat(second.pki().client("app").read().certificate()).isEqualTo(issued);

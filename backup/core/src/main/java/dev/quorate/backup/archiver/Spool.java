@@ -13,6 +13,7 @@ import dev.quorate.backup.status.SpoolState;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
@@ -147,7 +148,7 @@ final class Spool {
     /// Withholds a segment for good if it lacks the repository's recipients, and returns whether it
     /// did.
     boolean withholdIfExposed(LocalSegment segment) throws IOException {
-        if (state.settings().admitsRecipients(segment.recipients())) {
+        if (new SettingsGate(state).admitsRecipients(segment.recipients())) {
             return false;
         }
         exposed.add(segment);

@@ -41,6 +41,7 @@ import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.control.V2Keys;
@@ -53,7 +54,6 @@ import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.LockManager.HeldLock;
-import dev.quorate.manager.state.directory.SettingsGate;
 
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package dev.quorate.backup.catalog;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.Versioned;
-import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Instant;

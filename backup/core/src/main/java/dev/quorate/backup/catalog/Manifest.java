@@ -12,7 +12,7 @@ import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.Versioned;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.io.ContentDigest;
-import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.spec.value.ClusterId;
 import dev.quorate.manager.spec.value.MemberId;
 

@@ -10,8 +10,8 @@ import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Run;
+import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.log.RecoveryWindow;
-import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 import dev.quorate.backup.log.segment.Segment;
 import dev.quorate.certs.VerifyingKey;
 

@@ -6,7 +6,6 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.catalog.UnusableObjects;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 import dev.quorate.backup.log.segment.ChainHash;
 import dev.quorate.backup.log.segment.ChainKey;
 import dev.quorate.backup.log.segment.Segment;

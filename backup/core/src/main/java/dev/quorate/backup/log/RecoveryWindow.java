@@ -115,38 +115,6 @@ public record RecoveryWindow(
     /// A period between two ranges, in which no point in time is known to be restorable.
     public record Interruption(Instant from, Instant to) {}
 
-    /// Revisions that cannot be restored.
-    ///
-    /// @param reasons the recorded reasons; if empty, objects were lost or deleted without a record
-    /// @param intended whether retention removed these revisions, or no archiver was running
-    public record MissingRange(
-            @JsonUnwrapped RevisionRange revisions, List<String> reasons, boolean intended) {
-
-        public MissingRange {
-            reasons = List.copyOf(reasons);
-        }
-
-        public MissingRange(LineageId lineage, long first, long last, List<String> reasons) {
-            this(new RevisionRange(lineage, first, last), reasons, false);
-        }
-
-        public static List<RevisionRange> revisionsOf(List<MissingRange> missing) {
-            return missing.stream().map(MissingRange::revisions).toList();
-        }
-
-        public LineageId lineage() {
-            return revisions.lineage();
-        }
-
-        public long first() {
-            return revisions.first();
-        }
-
-        public long last() {
-            return revisions.last();
-        }
-    }
-
     /// Computes the window without the lineage records, so that [#unbroken] stays in one lineage.
     /// That is enough to plan a restore, or to find what the loss of an object would cost.
     public static RecoveryWindow of(Catalog backups, LogCatalog log, VerifyingKey trusted) {

@@ -45,17 +45,18 @@ import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.SettingsGate;
+import dev.quorate.manager.claim.SignedSettings;
+import dev.quorate.manager.claim.model.ClaimConflict;
+import dev.quorate.manager.claim.model.ClaimRecord;
+import dev.quorate.manager.claim.model.FencingToken;
+import dev.quorate.manager.claim.model.ObservedToken;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.host.fence.ClaimConflict;
-import dev.quorate.manager.host.fence.ClaimRecord;
-import dev.quorate.manager.host.fence.FencingToken;
-import dev.quorate.manager.host.fence.ObservedToken;
 import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.ClusterSpec.RetentionSettings;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.directory.SettingsGate;
-import dev.quorate.manager.state.directory.SignedSettings;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -254,7 +255,8 @@ public final class BackupRepository {
 
     /// Returns the settings that a cluster may upload here; see [SettingsGate#release].
     public Optional<SettingsGate.Released> releaseSettings(Cluster cluster) throws IOException {
-        return cluster.state().settings().release(documents(cluster).signed(), isConfigured());
+        return new SettingsGate(cluster.state())
+                .release(documents(cluster).signed(), isConfigured());
     }
 
     /// Uploads the escrow, if the spec has one, and then the fencing token. In this order, the
@@ -278,13 +280,13 @@ public final class BackupRepository {
             problem =
                     escrow().update(state, settings.spec(), configured, cluster.clock().instant());
         }
-        if (problem.isPresent() && state.claims().casAwaitEscrow(settings.spec())) {
+        if (problem.isPresent() && new ClaimState(state).casAwaitEscrow(settings.spec())) {
             return problem;
         }
 
         claims(cluster).publish(settings, documents(cluster), key);
         if (configured && problem.isEmpty()) {
-            state.settings().recordPublished(settings);
+            new SettingsGate(state).recordPublished(settings);
         }
         return problem;
     }
@@ -323,15 +325,14 @@ public final class BackupRepository {
                         : claims(cluster).documents();
         Optional<FencingToken> newest = claims(cluster).newestToken(documents, backups);
         Optional<OperatorException> deposed =
-                cluster.state()
-                        .claims()
+                new ClaimState(cluster.state())
                         .compare(newest.map(ObservedToken::inStore).stream().toList())
                         .map(ClaimConflict::error);
         if (deposed.isEmpty() && store instanceof FencedStore fenced) {
             deposed = fenced.unknownSuccessorError();
         }
 
-        SettingsGate gate = cluster.state().settings();
+        SettingsGate gate = new SettingsGate(cluster.state());
         Optional<OperatorException> refusal =
                 gate.compare(documents.signed(), isConfigured()).settingsRefusal();
         if (refusal.isEmpty()) {
@@ -343,7 +344,7 @@ public final class BackupRepository {
     /// Returns the recipients of new backups. Unless the manager's spec names them, they may be
     /// those of this repository.
     public AgeRecipients recipients(Cluster cluster) throws IOException {
-        SettingsGate gate = cluster.state().settings();
+        SettingsGate gate = new SettingsGate(cluster.state());
         List<String> own = cluster.spec().backup().recipients();
         if (!gate.mayKeepRecipients(cluster.spec())) {
             return new AgeRecipients(gate.recipients(cluster.spec()));
@@ -354,7 +355,8 @@ public final class BackupRepository {
             // No fencing token protects this machine from settings that were put back.
             var _ = compareManager(cluster, catalog().backups());
             signed = claims(cluster).currentSettings();
-        } else if (cluster.state().claims().recorded().role() == ClaimRecord.Role.NEW_MANAGER) {
+        } else if (new ClaimState(cluster.state()).recorded().role()
+                == ClaimRecord.Role.NEW_MANAGER) {
             // A new pod takes its fencing token from the store first.
             var _ = compareManager(cluster, List.of());
         }

@@ -24,7 +24,8 @@ import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.io.Sha256;
-import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.host.ssh.HostKey;
 import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.spec.AdoptedSpec;
@@ -156,7 +157,7 @@ public final class Escrow {
     private Optional<Problem> upload(
             StoredClusterState state, ClusterSpec spec, boolean configured, Instant now)
             throws IOException, InterruptedException {
-        FencingToken token = state.claims().current().token();
+        FencingToken token = new ClaimState(state).current().token();
         // Taken first, so that a concurrent change causes another upload.
         var content = digest(state, spec);
         var last = LastUpload.read(state);

@@ -8,13 +8,12 @@ import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
-import dev.quorate.manager.host.fence.ClaimRecord;
+import dev.quorate.manager.claim.model.ClaimRecord;
 import dev.quorate.manager.json.JsonFormat;
 import dev.quorate.manager.json.JsonRecord;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.StateStore;
-import dev.quorate.manager.state.directory.ClaimState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
@@ -78,7 +77,8 @@ public final class EscrowArchive {
     static EscrowArchive of(StoredClusterState state) throws IOException {
         var archive = new EscrowArchive();
         archive.add(StoredClusterState.MANAGER, state.manager());
-        for (String name : List.of(RECORD, ClaimState.FILE, StoredClusterState.RECOVERY_KIT)) {
+        for (String name :
+                List.of(RECORD, StoredClusterState.CLAIM, StoredClusterState.RECOVERY_KIT)) {
             state.store().read(state.key(name)).ifPresent(content -> archive.add(name, content));
         }
         for (var tree : TREES) {
@@ -122,7 +122,7 @@ public final class EscrowArchive {
     }
 
     public ClaimRecord claim() {
-        String json = text(ClaimState.FILE);
+        String json = text(StoredClusterState.CLAIM);
         return json.isEmpty()
                 ? ClaimRecord.NONE
                 : JsonFormat.mapper().readValue(json, ClaimRecord.class);
@@ -231,7 +231,7 @@ public final class EscrowArchive {
         }
         state.store()
                 .write(
-                        state.key(ClaimState.FILE),
+                        state.key(StoredClusterState.CLAIM),
                         JsonRecord.json(claim()),
                         StateStore.Durability.SYNC);
         String kit = text(StoredClusterState.RECOVERY_KIT);

@@ -18,12 +18,12 @@ import dev.quorate.backup.store.StoreCapabilities;
 import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.VerifyingKey;
-import dev.quorate.manager.host.fence.ClaimConflict;
-import dev.quorate.manager.host.fence.FencingToken;
-import dev.quorate.manager.host.fence.ObservedToken;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.SettingsGate;
+import dev.quorate.manager.claim.model.ClaimConflict;
+import dev.quorate.manager.claim.model.FencingToken;
+import dev.quorate.manager.claim.model.ObservedToken;
 import dev.quorate.manager.state.StateStamp;
-import dev.quorate.manager.state.directory.ClaimState;
-import dev.quorate.manager.state.directory.SettingsGate;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -77,7 +77,7 @@ public final class FencedStore implements BackupStore {
     }
 
     Optional<FencingToken> backupToken() throws IOException {
-        return state.settings().backupToken();
+        return new SettingsGate(state).backupToken();
     }
 
     /// Returns false if the store would refuse to overwrite an object.
@@ -93,7 +93,7 @@ public final class FencedStore implements BackupStore {
         }
         // A real successor replaces claim.json. A forged succession record is left to the next
         // comparison.
-        if (!stored.isEmpty() && state.claims().unknownSuccessor().isEmpty()) {
+        if (!stored.isEmpty() && new ClaimState(state).unknownSuccessor().isEmpty()) {
             return Optional.empty();
         }
         return unknownSuccessorError();
@@ -133,7 +133,7 @@ public final class FencedStore implements BackupStore {
         // A new pod inherits its fencing token here.
         var _ = conflict(stored);
         Documents documents = documents();
-        List<StateStamp> own = state.settings().stamp();
+        List<StateStamp> own = new SettingsGate(state).stamp();
         Optional<Compared> last =
                 lastCompared.filter(
                         known -> known.documents().equals(documents) && known.own().equals(own));
@@ -141,7 +141,8 @@ public final class FencedStore implements BackupStore {
             return last.get().result();
         }
 
-        SettingsGate.Comparison result = state.settings().compare(documents.signed(), configured);
+        SettingsGate.Comparison result =
+                new SettingsGate(state).compare(documents.signed(), configured);
         lastCompared = Optional.of(new Compared(documents, own, result));
         return result;
     }
@@ -153,7 +154,7 @@ public final class FencedStore implements BackupStore {
     }
 
     private Optional<ClaimConflict> conflict(List<ObservedToken> stored) throws IOException {
-        return state.claims().compare(stored);
+        return new ClaimState(state).compare(stored);
     }
 
     private Optional<String> findUnknownSuccessor() throws IOException {
@@ -161,7 +162,7 @@ public final class FencedStore implements BackupStore {
                 new Successions(this, new RepositoryLayout(state.name()))
                         .replacement(currentKey())
                         .map(replacement -> replacement.record().text());
-        return configured || found.isPresent() ? found : state.claims().unknownSuccessor();
+        return configured || found.isPresent() ? found : new ClaimState(state).unknownSuccessor();
     }
 
     /// Returns whether this is the configured store of the manager that signs with a key.
@@ -170,7 +171,7 @@ public final class FencedStore implements BackupStore {
     }
 
     ClaimState claimState() {
-        return state.claims();
+        return new ClaimState(state);
     }
 
     /// Explains a succession record that no trusted key has signed. A takeover without the old key

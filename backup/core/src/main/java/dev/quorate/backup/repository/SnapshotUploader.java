@@ -29,7 +29,7 @@ import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.PutResult;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.ContentDigest;
-import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.spec.value.ClusterId;
 
 import org.slf4j.Logger;

@@ -15,11 +15,11 @@ import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
-import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.claim.SettingsGate;
+import dev.quorate.manager.claim.SignedSettings;
+import dev.quorate.manager.claim.SignedSettings.Version;
+import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.spec.codec.SpecReader;
-import dev.quorate.manager.state.directory.SettingsGate;
-import dev.quorate.manager.state.directory.SignedSettings;
-import dev.quorate.manager.state.directory.SignedSettings.Version;
 
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;

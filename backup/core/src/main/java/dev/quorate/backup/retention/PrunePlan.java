@@ -6,8 +6,8 @@ import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.log.RecoveryWindow;
-import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 import dev.quorate.backup.retention.RetentionCandidate.VerificationState;
 import dev.quorate.backup.retention.RetentionPlan.Verdict;
 

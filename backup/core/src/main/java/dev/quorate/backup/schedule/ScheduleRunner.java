@@ -11,8 +11,9 @@ import dev.quorate.backup.schedule.Job.Outcome;
 import dev.quorate.backup.schedule.Job.Task;
 import dev.quorate.backup.schedule.ScheduleDecision.Now;
 import dev.quorate.backup.schedule.ScheduleDecision.Reason;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.model.ClaimConflict;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.state.LockManager.HeldLock;
 
 import java.io.IOException;
@@ -152,8 +153,7 @@ public final class ScheduleRunner {
     /// condition, whose text and remedy become false with a takeover, so neither is stored.
     private Report lasting(String text, Remedy remedy) throws IOException {
         String deposed =
-                cluster.state()
-                        .claims()
+                new ClaimState(cluster.state())
                         .conflict()
                         .map(ClaimConflict::problem)
                         .orElse(FencedStore.UNKNOWN_SUCCESSOR);

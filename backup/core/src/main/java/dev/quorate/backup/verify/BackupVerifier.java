@@ -8,7 +8,7 @@ import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
-import dev.quorate.backup.log.RecoveryWindow.MissingRange;
+import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.verify.HashKvVerifier.Answer;
 import dev.quorate.certs.VerifyingKey;

@@ -4,8 +4,8 @@ import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Run;
+import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.log.RecoveryWindow;
-import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 import dev.quorate.backup.verify.RepositoryCheck.LocalState;
 import dev.quorate.certs.VerifyingKey;
 

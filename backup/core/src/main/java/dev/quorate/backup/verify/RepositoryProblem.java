@@ -1,7 +1,7 @@
 package dev.quorate.backup.verify;
 
 import dev.quorate.backup.catalog.Catalog.Unreadable;
-import dev.quorate.backup.log.RecoveryWindow.MissingRange;
+import dev.quorate.backup.log.MissingRange;
 
 import java.util.List;
 

@@ -2,7 +2,7 @@ package dev.quorate.backup.verify;
 
 import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.format.BackupId;
-import dev.quorate.backup.log.RecoveryWindow.MissingRange;
+import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.verify.BackupVerifier.Verdict;
 
 import java.util.List;

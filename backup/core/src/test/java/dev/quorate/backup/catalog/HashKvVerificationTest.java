@@ -8,7 +8,7 @@ import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.format.WriterId;
-import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.log.segment.ActiveSegment;
 import dev.quorate.backup.log.segment.ChainKey;
 import dev.quorate.backup.log.segment.HashKvSample;
@@ -163,7 +163,7 @@ class HashKvVerificationTest {
                 .satisfies(problem -> {
                     assertThat(problem.object()).isEqualTo("log/" + StoredCluster.LINEAGE);
                     assertThat(problem.affected())
-                            .extracting(RecoveryWindow.MissingRange::first)
+                            .extracting(MissingRange::first)
                             .containsExactly(manifest.revision() + 1);
                 });
         assertThat(findings.good()).contains(manifest.id());

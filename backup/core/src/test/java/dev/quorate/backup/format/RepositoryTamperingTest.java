@@ -13,7 +13,7 @@ import dev.quorate.TransferListener;
 import dev.quorate.backup.archiver.PendingBaseSnapshot;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
-import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.log.segment.ChainHash;
 import dev.quorate.backup.log.segment.ChainKey;
 import dev.quorate.backup.log.segment.LocalSegment;
@@ -333,8 +333,8 @@ class RepositoryTamperingTest {
         assertThat(findings.problems()).isEmpty();
         assertThat(findings.awaited())
                 .singleElement()
-                .returns(kept + 1, RecoveryWindow.MissingRange::first)
-                .returns(start + 10, RecoveryWindow.MissingRange::last);
+                .returns(kept + 1, MissingRange::first)
+                .returns(start + 10, MissingRange::last);
         stored.expectProblem("missing, and no gap is recorded");
     }
 

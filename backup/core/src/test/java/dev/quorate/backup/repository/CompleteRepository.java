@@ -35,9 +35,12 @@ import dev.quorate.backup.verify.VerifyOptions;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.DigestSet;
-import dev.quorate.manager.host.fence.Claim;
-import dev.quorate.manager.host.fence.FencingToken;
-import dev.quorate.manager.host.fence.SettingsVersion;
+import dev.quorate.manager.claim.SettingsConfirmation;
+import dev.quorate.manager.claim.SettingsGate;
+import dev.quorate.manager.claim.SignedSettings;
+import dev.quorate.manager.claim.model.Claim;
+import dev.quorate.manager.claim.model.FencingToken;
+import dev.quorate.manager.claim.model.SettingsVersion;
 import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
@@ -45,8 +48,6 @@ import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.directory.ManagerState;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
-import dev.quorate.manager.state.directory.SignedSettings;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -107,7 +108,7 @@ final class CompleteRepository {
                 ClusterPki.create(state.pki(), CLUSTER, validity, Instant.now())
                         .signer()
                         .replacing(List.of(predecessor), DigestSet.EMPTY);
-        state.settings().store(spec, SettingsConfirmation.NONE);
+        new SettingsGate(state).store(spec, SettingsConfirmation.NONE);
         state.write(
                 new ClusterRecord(
                         ClusterRecord.FORMAT,
@@ -253,7 +254,7 @@ final class CompleteRepository {
         repository
                 .claims(key.verifyingKey(), "uid-1")
                 .publish(
-                        state.settings().release(SignedSettings.NONE, true).orElseThrow(),
+                        new SettingsGate(state).release(SignedSettings.NONE, true).orElseThrow(),
                         new StoreClaims.Documents(Optional.empty(), SignedSettings.NONE),
                         key);
         var files = repository.controlPlaneFiles();

@@ -11,6 +11,9 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.SettingsConfirmation;
+import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
@@ -18,7 +21,6 @@ import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.directory.ManagerState;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.AfterEach;
@@ -77,7 +79,7 @@ class EscrowTest {
         stateRoot = ManagerState.open(root.resolve("home")).newCluster("prod");
         var validity = new ClusterPki.Validity(Duration.ofDays(9), Duration.ofDays(9));
         key = ClusterPki.create(stateRoot.pki(), "prod", validity, Instant.now()).signer();
-        stateRoot.settings().store(spec, SettingsConfirmation.NONE);
+        new SettingsGate(stateRoot).store(spec, SettingsConfirmation.NONE);
         stateRoot.write(record(Instant.EPOCH));
     }
 
@@ -162,8 +164,9 @@ class EscrowTest {
 
         var next = ManagerState.open(root.resolve("next"));
         assertThat(next.managerUid(found)).isEqualTo(known).isNotEqualTo(next.managerUid());
-        assertThat(found.claims().current()).isEqualTo(stateRoot.claims().current());
-        found.settings().store(((ManagedSpec) spec).withMembers(3), SettingsConfirmation.NONE);
+        assertThat(new ClaimState(found).current()).isEqualTo(new ClaimState(stateRoot).current());
+        new SettingsGate(found)
+                .store(((ManagedSpec) spec).withMembers(3), SettingsConfirmation.NONE);
         assertThat(update(found)).isEmpty();
         assertThat(open().signed().archive().text("manager.json")).contains(known);
     }
@@ -180,7 +183,7 @@ class EscrowTest {
                 .contains("newer escrow", "quorate cluster take-over -c prod");
         assertThat(object).hasBinaryContent(newer);
 
-        stateRoot.claims().raise(List.of(), new Random(1), "old");
+        new ClaimState(stateRoot).raise(List.of(), new Random(1), "old");
         assertThat(uploads()).isTrue();
     }
 
@@ -295,7 +298,9 @@ class EscrowTest {
         var opened = open();
         opened.signed()
                 .archive()
-                .install(state, () -> state.settings().store(spec, SettingsConfirmation.NONE));
+                .install(
+                        state,
+                        () -> new SettingsGate(state).store(spec, SettingsConfirmation.NONE));
         opened.recordIn(state);
         return state;
     }

@@ -5,7 +5,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.VerifyService;
 import dev.quorate.backup.format.VerificationLevel;
-import dev.quorate.backup.log.RecoveryWindow.MissingRange;
+import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.verify.VerificationReport;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.YesOption;

@@ -19,11 +19,11 @@ import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Format;
+import dev.quorate.manager.claim.SettingsConfirmation;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
 
 import org.jspecify.annotations.Nullable;
 

@@ -18,10 +18,10 @@ import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.apply.EndpointsHook;
+import dev.quorate.manager.claim.SettingsConfirmation;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.spec.codec.SpecDiff;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
 
 import org.jspecify.annotations.Nullable;
 

@@ -13,10 +13,10 @@ import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.LeakOption;
 import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.claim.SettingsConfirmation;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
 
 import org.jspecify.annotations.Nullable;
 

@@ -8,11 +8,11 @@ import dev.quorate.app.host.Servers;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.claim.SettingsConfirmation;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.preview.PlanPreview;
 import dev.quorate.manager.spec.codec.SpecDiff;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
 
 import org.jspecify.annotations.Nullable;
 

@@ -18,9 +18,9 @@ import dev.quorate.cli.output.RowStream;
 import dev.quorate.cli.output.ShutdownHook;
 import dev.quorate.cli.output.Table;
 import dev.quorate.manager.apply.OperationListener;
+import dev.quorate.manager.claim.SettingsConfirmation;
+import dev.quorate.manager.claim.UnconfirmedSettings;
 import dev.quorate.manager.spec.codec.SpecDiff;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
-import dev.quorate.manager.state.directory.UnconfirmedSettings;
 
 import org.jspecify.annotations.Nullable;
 

@@ -12,6 +12,7 @@ import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.daemon.ListenAddress;
+import dev.quorate.manager.claim.SettingsConfirmation;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
@@ -22,7 +23,6 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
 
 import org.jspecify.annotations.Nullable;
 

@@ -15,7 +15,7 @@ import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Format;
 import dev.quorate.cli.output.Table;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
+import dev.quorate.manager.claim.SettingsConfirmation;
 import dev.quorate.restore.rescue.Verdict;
 
 import org.jspecify.annotations.Nullable;

@@ -16,9 +16,9 @@ import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.claim.SettingsConfirmation;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.restore.RestorePlan;
 
 import picocli.CommandLine.Command;

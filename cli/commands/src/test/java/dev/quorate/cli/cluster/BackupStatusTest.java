@@ -9,6 +9,7 @@ import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
+import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.ArchiverStatus;
@@ -260,11 +261,10 @@ class BackupStatusTest {
             var now = cluster.record().createdAt();
             var gaps =
                     List.of(
-                            new RecoveryWindow.MissingRange(
+                            new MissingRange(
                                     new RevisionRange(LINEAGE, 5, 9), List.of("retention"), true),
-                            new RecoveryWindow.MissingRange(
-                                    LINEAGE, 20, 29, List.of("store outage")),
-                            new RecoveryWindow.MissingRange(LINEAGE, 40, 49, List.of()));
+                            new MissingRange(LINEAGE, 20, 29, List.of("store outage")),
+                            new MissingRange(LINEAGE, 40, 49, List.of()));
             var summary =
                     new RepositorySummary(
                             1,

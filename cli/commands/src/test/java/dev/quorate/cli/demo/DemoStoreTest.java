@@ -14,9 +14,9 @@ import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.certs.SigningKey;
-import dev.quorate.manager.host.fence.Claim;
-import dev.quorate.manager.host.fence.FencingToken;
-import dev.quorate.manager.host.fence.SettingsVersion;
+import dev.quorate.manager.claim.model.Claim;
+import dev.quorate.manager.claim.model.FencingToken;
+import dev.quorate.manager.claim.model.SettingsVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.junit.jupiter.api.BeforeEach;

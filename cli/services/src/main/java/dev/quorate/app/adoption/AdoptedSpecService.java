@@ -11,6 +11,7 @@ import dev.quorate.app.backup.ClaimService;
 import dev.quorate.app.backup.StoreAdmission;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -64,14 +65,14 @@ public final class AdoptedSpecService {
         Clusters.requireNotDestroyed(cluster);
         claims.requireCurrent(cluster, progress);
         if (file == null) {
-            if (cluster.state().settings().unconfirmed(cluster.spec()).isEmpty()) {
+            if (new SettingsGate(cluster.state()).unconfirmed(cluster.spec()).isEmpty()) {
                 throw cluster.notManaged();
             }
             return cluster.spec();
         }
         AdoptedSpec current = cluster.spec();
         AdoptedSpec desired = loader.readChange(file, cluster, progress);
-        cluster.state().settings().requirePermitted(desired);
+        new SettingsGate(cluster.state()).requirePermitted(desired);
         try {
             loader.requireLogins(desired, file, current, progress);
             RepairOptIn.requirePossible(desired);
@@ -94,7 +95,7 @@ public final class AdoptedSpecService {
     /// Returns what a spec from [#planChange] weakens.
     public List<SpecDiff.Change> weakenings(AdoptedCluster cluster, AdoptedSpec desired)
             throws IOException {
-        return cluster.state().settings().weakenings(desired);
+        return new SettingsGate(cluster.state()).weakenings(desired);
     }
 
     /// Tries the new stores of an adoption or a change as far as a dry run can.

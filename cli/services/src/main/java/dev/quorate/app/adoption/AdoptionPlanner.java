@@ -21,6 +21,7 @@ import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.repository.EndorsementScan;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.host.local.ScratchDirectory;
@@ -30,7 +31,6 @@ import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.value.ClusterId;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.directory.SettingsGate;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -323,9 +323,7 @@ public final class AdoptionPlanner {
         var found = new ArrayList<SpecDiff.Change>();
         if (clusters.registry().adoptedBefore(spec.name()).isPresent()) {
             found.addAll(
-                    clusters.managerState()
-                            .clusterDirectory(spec.name())
-                            .settings()
+                    new SettingsGate(clusters.managerState().clusterDirectory(spec.name()))
                             .weakenings(spec));
         }
         baseline.signed()
@@ -395,7 +393,7 @@ public final class AdoptionPlanner {
                     "new backups are encrypted for "
                             + String.join(", ", spec.backup().recipients()));
         }
-        SettingsGate gate = clusters.managerState().clusterDirectory(spec.name()).settings();
+        SettingsGate gate = new SettingsGate(clusters.managerState().clusterDirectory(spec.name()));
         if (!baseline.takesOver() && baseline.stored().isPresent() && gate.onlyRestores()) {
             warnings.add(
                     "this machine only restores the cluster, so its settings reach neither the"
@@ -457,7 +455,7 @@ public final class AdoptionPlanner {
     /// Returns whether the backups will be encrypted. A machine that only restores uses the
     /// repository's recipients.
     private boolean encrypted(AdoptedSpec spec) throws IOException {
-        SettingsGate gate = clusters.managerState().clusterDirectory(spec.name()).settings();
+        SettingsGate gate = new SettingsGate(clusters.managerState().clusterDirectory(spec.name()));
         return !(gate.onlyRestores() ? gate.recipients(spec) : spec.backup().recipients())
                 .isEmpty();
     }

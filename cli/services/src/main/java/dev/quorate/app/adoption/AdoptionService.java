@@ -25,16 +25,17 @@ import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.SettingsGate;
+import dev.quorate.manager.claim.model.ClaimRecord;
+import dev.quorate.manager.claim.model.FencingToken;
+import dev.quorate.manager.claim.model.ObservedToken;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.host.fence.ClaimRecord;
-import dev.quorate.manager.host.fence.FencingToken;
-import dev.quorate.manager.host.fence.ObservedToken;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.directory.ClaimState;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -275,7 +276,7 @@ public final class AdoptionService {
     /// now has the store's settings, so the state continues from their version. Only a takeover
     /// deposes a manager with a later claim.
     private void inheritNewerSettings(Cluster cluster) throws IOException {
-        ClaimState claims = cluster.state().claims();
+        ClaimState claims = new ClaimState(cluster.state());
         try (var store = ClusterStore.open(stores, cluster)) {
             Optional<FencingToken> newest =
                     store.repository()
@@ -283,7 +284,7 @@ public final class AdoptionService {
                             .newestToken();
             if (newest.isPresent()
                     && newest.get().claim().equals(claims.recorded().claim())
-                    && !cluster.state().settings().onlyRestores()) {
+                    && !new SettingsGate(cluster.state()).onlyRestores()) {
                 claims.inheritNextToken(ClaimRecord.Role.NEW_MANAGER);
                 var _ = claims.compare(List.of(ObservedToken.inStore(newest.get())));
             }

@@ -20,6 +20,7 @@ import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.claim.ClaimState;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -115,7 +116,9 @@ public final class ExistingBackups {
                             .newestSpec();
             if (newest.isEmpty()
                     || (hasOwnSpec
-                            && state.claims().recorded().admits(newest.get().fencingToken()))) {
+                            && new ClaimState(state)
+                                    .recorded()
+                                    .admits(newest.get().fencingToken()))) {
                 return Optional.empty();
             }
             return InheritedBackups.readSigned(

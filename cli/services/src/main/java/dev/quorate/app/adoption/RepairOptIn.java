@@ -4,7 +4,10 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.app.cluster.MemberHosts;
 import dev.quorate.backup.format.WriterId;
-import dev.quorate.manager.apply.HostClaims;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.HostClaims;
+import dev.quorate.manager.claim.SettingsConfirmation;
+import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
@@ -15,8 +18,6 @@ import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
-import dev.quorate.manager.state.directory.SettingsGate;
 
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -77,11 +78,11 @@ public record RepairOptIn(AdoptedCluster cluster) {
     /// Claims the nodes, and stores the spec. The caller holds the cluster's lock.
     void apply(AdoptedSpec desired, SettingsConfirmation confirmation)
             throws IOException, InterruptedException {
-        if (cluster.state().settings().onlyRestores()) {
+        if (new SettingsGate(cluster.state()).onlyRestores()) {
             throw SettingsGate.notManager(cluster.name());
         }
         check(desired);
-        cluster.state().claims().raiseFirst(new SecureRandom(), WriterId.hostName());
+        new ClaimState(cluster.state()).raiseFirst(new SecureRandom(), WriterId.hostName());
         List<HostClaims.Reply> failed = cluster.hostClaims(desired).claim();
         if (!failed.isEmpty()) {
             throw ErrorCode.HOST_UNREACHABLE.error(

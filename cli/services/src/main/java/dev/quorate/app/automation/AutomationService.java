@@ -29,6 +29,7 @@ import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.apply.EndpointsHook;
 import dev.quorate.manager.apply.MemberPreflight;
 import dev.quorate.manager.apply.PresentedCertificates;
+import dev.quorate.manager.claim.ClaimState;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
@@ -251,7 +252,7 @@ public final class AutomationService {
             if (cluster.record().state() == State.ACTIVE
                     && cluster instanceof ManagedCluster managed
                     && state.suspensions().pause().isEmpty()
-                    && state.claims().conflict().isEmpty()) {
+                    && new ClaimState(state).conflict().isEmpty()) {
                 watch(state).check();
                 new AutomaticRenewal(clock()).renew(managed);
             }

@@ -27,8 +27,9 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.backup.verify.HighWatermark;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
@@ -425,7 +426,7 @@ public sealed class BackupScope implements AutoCloseable {
                         .read()
                         .map(StoreClaims.Stored::fencingToken);
         return stored.isPresent()
-                && !own.state().claims().current().descendsFrom(stored.get().settings());
+                && !new ClaimState(own.state()).current().descendsFrom(stored.get().settings());
     }
 
     /// Returns the recipients of the newest trusted backup, for a cluster whose spec is unknown.

@@ -9,18 +9,19 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.cluster.ClaimCheck;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.store.StoreOpener;
-import dev.quorate.manager.apply.HostClaims;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.HostClaims;
+import dev.quorate.manager.claim.SettingsGate;
+import dev.quorate.manager.claim.model.Claim;
+import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
-import dev.quorate.manager.host.fence.Claim;
-import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.StateRecord;
-import dev.quorate.manager.state.directory.ClaimState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -96,10 +97,10 @@ public final class ClaimService implements ClusterConnector.Publisher, ClaimChec
         if (lifecycle != ClusterRecord.State.ACTIVE && lifecycle != ClusterRecord.State.RESTORING) {
             return false;
         }
-        if (state.settings().onlyRestores()) {
+        if (new SettingsGate(state).onlyRestores()) {
             return false;
         }
-        return !spec.backup().escrow().isEmpty() || state.claims().published().isPresent();
+        return !spec.backup().escrow().isEmpty() || new ClaimState(state).published().isPresent();
     }
 
     @Override
@@ -139,7 +140,7 @@ public final class ClaimService implements ClusterConnector.Publisher, ClaimChec
     @Override
     public void requireCurrent(Cluster cluster, ProgressListener progress)
             throws IOException, InterruptedException {
-        ClaimState claims = cluster.state().claims();
+        ClaimState claims = new ClaimState(cluster.state());
         claims.requireCurrent();
         if (mayHaveFolder(cluster)) {
             try (var _ = progress.task("Comparing this state with the backup store")) {
@@ -162,20 +163,19 @@ public final class ClaimService implements ClusterConnector.Publisher, ClaimChec
     /// cluster.
     public static void requireAdmittedByHosts(Cluster cluster)
             throws IOException, InterruptedException {
-        cluster.state()
-                .claims()
+        new ClaimState(cluster.state())
                 .requireAdmitted(HostClaims.tokens(cluster.hostClaims(cluster.spec()).read()));
     }
 
     private static boolean mayHaveFolder(Cluster cluster) throws IOException {
         return cluster.spec().backup().store().isPresent()
-                || cluster.state().claims().published().isPresent();
+                || new ClaimState(cluster.state()).published().isPresent();
     }
 
     /// Records the fencing token on all hosts, and returns those that are left for later.
     public static List<HostClaims.Reply> claimHosts(Cluster cluster)
             throws IOException, InterruptedException {
-        FencingToken token = cluster.state().claims().current().token();
+        FencingToken token = new ClaimState(cluster.state()).current().token();
         List<HostClaims.Reply> failed = cluster.hostClaims(cluster.spec()).claim();
         HostAttempt.file(cluster.state())
                 .write(new HostAttempt(1, token, cluster.clock().instant(), failed.isEmpty()));
@@ -204,7 +204,7 @@ public final class ClaimService implements ClusterConnector.Publisher, ClaimChec
     }
 
     private static Optional<HostAttempt> lastAttempt(StoredClusterState state) throws IOException {
-        FencingToken token = state.claims().current().token();
+        FencingToken token = new ClaimState(state).current().token();
         return HostAttempt.file(state)
                 .readIfValid()
                 .filter(attempt -> attempt.token().equals(token));
@@ -213,17 +213,17 @@ public final class ClaimService implements ClusterConnector.Publisher, ClaimChec
     private static boolean hostsNeedToken(StoredClusterState state, ClusterSpec spec)
             throws IOException {
         if (spec.accessibleHosts().isEmpty()
-                || state.settings().onlyRestores()
+                || new SettingsGate(state).onlyRestores()
                 || state.record().state() != ClusterRecord.State.ACTIVE) {
             return false;
         }
-        FencingToken token = state.claims().current().token();
+        FencingToken token = new ClaimState(state).current().token();
         boolean takenOver = token.claim().replaces(Claim.FIRST);
         boolean news =
                 switch (spec) {
                     case ManagedSpec _ -> takenOver || token.settings().number() > 1;
                     case AdoptedSpec _ -> takenOver;
                 };
-        return news && !state.claims().casAwaitEscrow(spec);
+        return news && !new ClaimState(state).casAwaitEscrow(spec);
     }
 }

@@ -8,6 +8,8 @@ import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.kit.KitRecord;
 import dev.quorate.backup.repository.Escrow;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.observe.FanOut;
@@ -149,7 +151,7 @@ public final class EscrowService {
     }
 
     private static boolean isCurrentManager(StoredClusterState state) throws IOException {
-        return state.writable() && state.claims().conflict().isEmpty();
+        return state.writable() && new ClaimState(state).conflict().isEmpty();
     }
 
     /// Uploads a cluster's escrow if it is outdated.
@@ -175,8 +177,8 @@ public final class EscrowService {
             throws IOException {
         return ClaimService.usesStore(state, spec)
                 && isCurrentManager(state)
-                && state.claims().unknownSuccessor().isEmpty()
-                && state.settings().unconfirmed(spec).isEmpty();
+                && new ClaimState(state).unknownSuccessor().isEmpty()
+                && new SettingsGate(state).unconfirmed(spec).isEmpty();
     }
 
     /// Returns whether an upload is due. Other commands report a cluster that is unreadable.
@@ -184,7 +186,7 @@ public final class EscrowService {
         try {
             ClusterSpec spec = directory.spec(state);
             return mayPublish(state, spec)
-                    && (!state.claims().isPublished() || Escrow.outdated(state, spec));
+                    && (!new ClaimState(state).isPublished() || Escrow.outdated(state, spec));
         } catch (IOException | UncheckedIOException | OperatorException unreadable) {
             return false;
         }

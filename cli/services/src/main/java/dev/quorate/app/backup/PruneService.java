@@ -6,7 +6,7 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
-import dev.quorate.backup.log.RecoveryWindow.MissingRange;
+import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.retention.PrunePlan;
 import dev.quorate.backup.retention.Pruner;
 import dev.quorate.backup.retention.RetentionPolicy;

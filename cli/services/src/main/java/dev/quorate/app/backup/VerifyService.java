@@ -15,7 +15,7 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.format.VerificationLevel;
-import dev.quorate.backup.log.RecoveryWindow.MissingRange;
+import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.verify.BackupVerifier;
 import dev.quorate.backup.verify.RepositoryCheck;
 import dev.quorate.backup.verify.RepositoryProblem;

@@ -14,8 +14,8 @@ import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.log.LatestDrill;
 import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.log.RecoveryWindow;
-import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 
 import java.time.Instant;
 import java.util.Comparator;

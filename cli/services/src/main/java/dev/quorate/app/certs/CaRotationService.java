@@ -9,6 +9,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.certs.CaRotation.Phase;
+import dev.quorate.manager.claim.ClaimState;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.plan.model.Intent;
@@ -84,7 +85,7 @@ public final class CaRotationService {
     private static void requireHealthy(ManagedCluster cluster)
             throws IOException, InterruptedException {
         var view = cluster.observe(Cluster.PROBE_TIMEOUT);
-        cluster.state().claims().requireCurrent();
+        new ClaimState(cluster.state()).requireCurrent();
         var unhealthy =
                 view.members().stream()
                         .filter(member -> !member.healthy())

@@ -7,6 +7,7 @@ import dev.quorate.SafetyCheck;
 import dev.quorate.ShellText;
 import dev.quorate.app.Caller;
 import dev.quorate.manager.apply.MemberPreflight;
+import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedCluster;
@@ -128,7 +129,7 @@ public record ChangePlan(
     /// Returns what the desired spec weakens, including what the stored one has weakened without
     /// confirmation.
     public List<SpecDiff.Change> weakenings() throws IOException {
-        return cluster().state().settings().weakenings(desired());
+        return new SettingsGate(cluster().state()).weakenings(desired());
     }
 
     /// Returns whether the planner refuses the first step.

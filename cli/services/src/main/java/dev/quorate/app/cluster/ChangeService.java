@@ -11,6 +11,7 @@ import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.manager.apply.MemberVersions;
+import dev.quorate.manager.claim.SettingsConfirmation;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedCluster;
@@ -29,7 +30,6 @@ import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
 
 import java.io.IOException;
 import java.time.Duration;

@@ -6,6 +6,7 @@ import dev.quorate.ShellText;
 import dev.quorate.Subcommand;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedCluster;
@@ -84,7 +85,7 @@ public final class ClusterService {
         var command = "cluster apply -c " + cluster.name();
         var target = new ChangePlan.Managed(cluster, cluster.spec(), additions.apply(desired));
         if (SpecDiff.policiesDiffer(cluster.spec(), target.desired())) {
-            cluster.state().settings().requirePermitted(target.desired());
+            new SettingsGate(cluster.state()).requirePermitted(target.desired());
         }
         var plan = changes.plan(target, new Intent.Reconcile(), command);
         var doubtful =

@@ -10,6 +10,8 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.Errors;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.manager.claim.SettingsConfirmation;
+import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.plan.model.Decision.Proceed;
@@ -20,8 +22,6 @@ import dev.quorate.manager.plan.model.RestoreSuggestion;
 import dev.quorate.manager.plan.model.UpgradePath;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
-import dev.quorate.manager.state.directory.SettingsGate;
 
 import java.io.IOException;
 
@@ -147,7 +147,7 @@ record RolloutRun(EtcdInstaller installer, ChangeService changes, ClusterBackups
     static OperatorException failed(
             ManagedCluster cluster, Rollout rollout, ManagedSpec before, OperatorException failure)
             throws IOException {
-        SettingsGate gate = cluster.state().settings();
+        SettingsGate gate = new SettingsGate(cluster.state());
         String kept =
                 before.policies().equals(cluster.spec().policies())
                         ? ""

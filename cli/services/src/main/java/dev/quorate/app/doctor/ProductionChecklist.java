@@ -21,6 +21,7 @@ import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.backup.store.fs.DirectoryCalls;
+import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -56,7 +57,7 @@ final class ProductionChecklist {
     /// Returns no items unless the cluster is active and this machine takes its backups.
     List<CheckResult> run() throws IOException {
         if (cluster.record().state() != ClusterRecord.State.ACTIVE
-                || cluster.state().settings().onlyRestores()) {
+                || new SettingsGate(cluster.state()).onlyRestores()) {
             return List.of();
         }
 

@@ -14,6 +14,7 @@ import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -129,7 +130,8 @@ public final class DaemonIdentities {
             throws IOException {
         ManagerState manager = clusters.managerState();
         StoredClusterState state = manager.clusterDirectory(cluster);
-        if (hasDrills(state) && !daemon.canRead(state.settings().recipients(manager.spec(state)))) {
+        if (hasDrills(state)
+                && !daemon.canRead(new SettingsGate(state).recipients(manager.spec(state)))) {
             progress.warning(
                     "the scheduled drills of cluster \"%s\" cannot run: %s"
                             .formatted(cluster, DaemonRecipients.NO_IDENTITY));
@@ -140,7 +142,7 @@ public final class DaemonIdentities {
     }
 
     private boolean hasDrills(StoredClusterState state) throws IOException {
-        if (state.record().state() != State.ACTIVE || state.settings().onlyRestores()) {
+        if (state.record().state() != State.ACTIVE || new SettingsGate(state).onlyRestores()) {
             return false;
         }
         ClusterSpec spec = clusters.managerState().spec(state);

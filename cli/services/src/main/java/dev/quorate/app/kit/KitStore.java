@@ -9,11 +9,11 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.claim.SignedSettings;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.directory.SignedSettings;
 
 import java.io.IOException;
 import java.util.ArrayList;

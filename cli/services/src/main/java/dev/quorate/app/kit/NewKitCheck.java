@@ -14,7 +14,8 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.certs.VerifyingKey;
-import dev.quorate.manager.host.fence.Claim;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.model.Claim;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -81,7 +82,7 @@ record NewKitCheck(
     private static boolean inheritedEscrow(Registered cluster) throws IOException {
         return !cluster.spec().backup().escrow().isEmpty()
                 && !cluster.key().predecessors().isEmpty()
-                && cluster.state().claims().recorded().claim().replaces(Claim.FIRST);
+                && new ClaimState(cluster.state()).recorded().claim().replaces(Claim.FIRST);
     }
 
     /// Refuses by the store that the kit would name. With the override, says which backups the new

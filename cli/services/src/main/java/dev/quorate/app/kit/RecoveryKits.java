@@ -11,6 +11,8 @@ import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -173,13 +175,14 @@ public final class RecoveryKits {
     /// An outdated state would put its old store or key into the kit.
     private void requireManager(String name) throws IOException {
         requireOwnSettings(name);
-        clusters.managerState().clusterDirectory(name).claims().requireCurrent();
+        new ClaimState(clusters.managerState().clusterDirectory(name)).requireCurrent();
     }
 
     /// Refuses where the recipients of this state do not reach the backups.
     private void requireOwnSettings(String name) throws IOException {
         try (Cluster cluster = clusters.open(name)) {
-            if (cluster.state().settings().onlyRestores() || ClusterRegistry.hasGivenKey(cluster)) {
+            if (new SettingsGate(cluster.state()).onlyRestores()
+                    || ClusterRegistry.hasGivenKey(cluster)) {
                 throw ErrorCode.NOT_APPLICABLE.error(
                         "cannot write a recovery kit: the backups of cluster \"%s\" take their settings from the spec of a daemon, not from this state"
                                 .formatted(name),

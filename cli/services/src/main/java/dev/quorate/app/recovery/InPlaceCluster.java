@@ -13,6 +13,7 @@ import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.app.cluster.RolloutService;
 import dev.quorate.app.recovery.InPlacePlanner.Options;
 import dev.quorate.manager.apply.CertificateValidity;
+import dev.quorate.manager.claim.ClaimState;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.control.ManagedCluster;
@@ -140,7 +141,7 @@ record InPlaceCluster(
     static ClusterView observe(Cluster cluster, boolean renewing)
             throws IOException, InterruptedException {
         var view = cluster.observe(Cluster.PROBE_TIMEOUT);
-        cluster.state().claims().requireCurrent();
+        new ClaimState(cluster.state()).requireCurrent();
         if (renewing) {
             return view;
         }

@@ -29,6 +29,7 @@ import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.manager.apply.MemberPreflight;
+import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.control.V2Keys;
@@ -672,7 +673,8 @@ public final class InPlacePlanner implements Closeable {
         if (cluster.options().fromCluster().isEmpty()) {
             return List.of();
         }
-        return source.exposureTo(cluster.handle().state().settings().recipients(cluster.spec()));
+        return source.exposureTo(
+                new SettingsGate(cluster.handle().state()).recipients(cluster.spec()));
     }
 
     private Work work(Request request, SelectedData data, InPlaceDriver.Layout layout)

@@ -20,6 +20,8 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.RecordedState;
+import dev.quorate.manager.claim.SettingsConfirmation;
+import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.control.ManagedCluster;
@@ -43,7 +45,6 @@ import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.JournalEntry;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.restore.PhaseClock;
 import dev.quorate.restore.PhaseClock.Part;
 import dev.quorate.restore.Restorer;
@@ -158,7 +159,7 @@ public final class InPlaceRun {
         }
         var found = new ArrayList<SpecDiff.Change>();
         if (cluster.options().specFile().isPresent()) {
-            found.addAll(handle.state().settings().weakenings(cluster.spec()));
+            found.addAll(new SettingsGate(handle.state()).weakenings(cluster.spec()));
         }
         found.addAll(planner.exposure(plan.work().get().source()));
         return SpecDiff.oncePerField(found);

@@ -28,6 +28,8 @@ import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.certs.CaRotation.Phase;
 import dev.quorate.manager.apply.EndpointsHook;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.V2Keys;
 import dev.quorate.manager.observe.ClusterView;
@@ -40,7 +42,6 @@ import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.directory.SettingsGate;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.drill.RestoreReadiness;
 
@@ -304,7 +305,7 @@ public record FactReader(
         Optional<Problem> stateProblem = state.store().problem();
         Optional<Holder> operation =
                 stateProblem.isPresent() ? Optional.empty() : state.locks().holder(Role.OPERATION);
-        SettingsGate gate = state.settings();
+        SettingsGate gate = new SettingsGate(state);
         return new ClusterFacts.ManagerFacts(
                 daemonState,
                 daemon,
@@ -315,8 +316,8 @@ public record FactReader(
                 EndpointsHook.failure(spec, state),
                 EndpointsHook.Baseline.file(state).readIfValid(),
                 stateProblem,
-                state.claims().compare(view),
-                state.claims().unknownSuccessor(),
+                new ClaimState(state).compare(view),
+                new ClaimState(state).unknownSuccessor(),
                 new ClusterFacts.SettingsFacts(
                         gate.unconfirmed(spec),
                         gate.recipients(spec),

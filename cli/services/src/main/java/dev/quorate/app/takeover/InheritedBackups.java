@@ -8,11 +8,11 @@ import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.EndorsementScan;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.claim.SignedSettings;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecResult;
-import dev.quorate.manager.state.directory.SignedSettings;
 
 import java.io.IOException;
 import java.util.Comparator;

@@ -28,7 +28,8 @@ import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
-import dev.quorate.manager.apply.HostClaims;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.HostClaims;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.host.Hosts;
@@ -369,7 +370,8 @@ public final class ManagerRecovery {
         boolean replacesState =
                 directory.cluster(name).isPresent()
                         && existing.record().uid().equals(source.archive().record().uid())
-                        && evidence.withKnown(existing).contradicts(existing.claims().current());
+                        && evidence.withKnown(existing)
+                                .contradicts(new ClaimState(existing).current());
         return decide(source, spec, evidence, replacesState, request);
     }
 
@@ -465,7 +467,7 @@ public final class ManagerRecovery {
                             spec.name(),
                             archive.record().uid(),
                             ClusterPki.open(root)::member,
-                            empty.claims(),
+                            new ClaimState(empty),
                             connector.clock());
             try (Hosts hosts = connector.hosts().connect(owner)) {
                 HostClaims.Tokens tokens =

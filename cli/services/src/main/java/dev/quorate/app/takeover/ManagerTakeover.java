@@ -27,13 +27,15 @@ import dev.quorate.certs.CaRotation;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
-import dev.quorate.manager.apply.HostClaims;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.HostClaims;
+import dev.quorate.manager.claim.SettingsGate;
+import dev.quorate.manager.claim.model.Claim;
+import dev.quorate.manager.claim.model.ClaimConflict;
+import dev.quorate.manager.claim.model.ClaimRecord;
+import dev.quorate.manager.claim.model.ObservedToken;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedCluster;
-import dev.quorate.manager.host.fence.Claim;
-import dev.quorate.manager.host.fence.ClaimConflict;
-import dev.quorate.manager.host.fence.ClaimRecord;
-import dev.quorate.manager.host.fence.ObservedToken;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -42,9 +44,7 @@ import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterEvent;
-import dev.quorate.manager.state.directory.ClaimState;
 import dev.quorate.manager.state.directory.ManagerState;
-import dev.quorate.manager.state.directory.SettingsGate;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -135,7 +135,7 @@ public final class ManagerTakeover {
         /// settings that the store had earlier, which a leaked key may have signed.
         List<SpecDiff.Change> weakenings(StoredClusterState state, ClusterSpec spec)
                 throws IOException {
-            SettingsGate gate = state.settings();
+            SettingsGate gate = new SettingsGate(state);
             return leakedSince.isPresent()
                     ? gate.weakeningsOfStoredSpec(spec)
                     : gate.weakenings(spec);
@@ -149,7 +149,7 @@ public final class ManagerTakeover {
             throws IOException, InterruptedException {
         Clusters.requireNotDestroyed(cluster);
         StateVersion state = StateVersion.of(clusters, cluster.name());
-        ClaimRecord own = cluster.state().claims().current();
+        ClaimRecord own = new ClaimState(cluster.state()).current();
         ClusterSpec known = cluster.spec();
         try (var _ = progress.task(COMPARING)) {
             TakeoverEvidence stored = request.credible(readStore(cluster));
@@ -342,7 +342,7 @@ public final class ManagerTakeover {
             throws IOException {
         TakeoverPlan plan = checked.plan();
         ClusterSpec spec = plan.inputs().spec();
-        state.settings().storeForTakeover(spec, caller.confirmation());
+        new SettingsGate(state).storeForTakeover(spec, caller.confirmation());
         if (plan.inputs().outdated()) {
             // Its etcd versions and unfinished operations would undo later changes.
             state.retireJournal(now);
@@ -362,9 +362,9 @@ public final class ManagerTakeover {
                 evidence.tokens().stream().filter(ObservedToken::fromStore).findFirst();
         if (stored.isPresent() && evidence.inherited().isEmpty()) {
             // A copy from before the first backup does not know that the store must be claimed.
-            state.claims().recordPublished(stored.get().token());
+            new ClaimState(state).recordPublished(stored.get().token());
         }
-        state.claims().raise(evidence.tokensToExceed(), ids, WriterId.hostName());
+        new ClaimState(state).raise(evidence.tokensToExceed(), ids, WriterId.hostName());
     }
 
     /// Replaces the signing key if necessary, and records the claim in the store (steps 6 and 7).
@@ -543,7 +543,7 @@ public final class ManagerTakeover {
         current.successor().write(repository -> repository.endorsements().publish(key), progress);
         Cluster cluster = registration.with(key);
         // The new state must remember what the replaced one has seen.
-        var _ = cluster.state().claims().compare(seen);
+        var _ = new ClaimState(cluster.state()).compare(seen);
         return cluster;
     }
 
@@ -559,7 +559,8 @@ public final class ManagerTakeover {
             ProgressListener progress)
             throws IOException, InterruptedException {
         boolean replacedKey = !cluster.pki().signer().verifyingKey().predecessors().isEmpty();
-        if (!replacedKey || cluster.state().claims().recorded().claim().replaces(Claim.FIRST)) {
+        if (!replacedKey
+                || new ClaimState(cluster.state()).recorded().claim().replaces(Claim.FIRST)) {
             return;
         }
         TakeoverPlan plan;
@@ -581,7 +582,7 @@ public final class ManagerTakeover {
     private TakeoverPlan planAdopted(Cluster cluster, Request request)
             throws IOException, InterruptedException {
         ClusterSpec spec = cluster.spec();
-        ClaimState own = cluster.state().claims();
+        ClaimState own = new ClaimState(cluster.state());
         var start =
                 new TakeoverPlan.Start(
                         StateVersion.of(clusters, cluster.name()),
@@ -620,7 +621,10 @@ public final class ManagerTakeover {
     }
 
     private static String notClaimed(Cluster cluster) throws IOException {
-        if (cluster.state().claims().conflict().filter(ClaimConflict::stopsBackups).isPresent()) {
+        if (new ClaimState(cluster.state())
+                .conflict()
+                .filter(ClaimConflict::stopsBackups)
+                .isPresent()) {
             return "The cluster is registered, but takes no backups.";
         }
         return "The cluster is registered, but this machine has not taken it over.";
@@ -629,7 +633,7 @@ public final class ManagerTakeover {
     /// Returns whether another manager has, or says that it has, taken over a managed cluster.
     public boolean mayRetire(ManagedCluster cluster) throws IOException, InterruptedException {
 
-        ClaimState state = cluster.state().claims();
+        ClaimState state = new ClaimState(cluster.state());
         if (state.conflict().isPresent() || state.unknownSuccessor().isPresent()) {
             return true;
         }

@@ -34,6 +34,8 @@ import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.plan.model.Decision.Refuse;
@@ -188,7 +190,7 @@ public final class SigningKeyRotation {
             successor.write(repository -> repository.endorsements().publish(key), progress);
             successor.write(repository -> repository.successions().impose(key), progress);
             install(cluster, successor, lock, caller, progress);
-            cluster.state().claims().recordUnknownSuccessor(Optional.empty());
+            new ClaimState(cluster.state()).recordUnknownSuccessor(Optional.empty());
             if (done.objects().excludedObjects() > 0) {
                 recordExclusion(cluster, key);
             }
@@ -244,7 +246,7 @@ public final class SigningKeyRotation {
     /// the old key has signed, so the new fingerprint could not recover the manager. Replacing a
     /// leaked key is more urgent.
     private static void requireConfirmedSettings(Cluster cluster) throws IOException {
-        Optional<OperatorException> refusal = cluster.state().settings().refusal();
+        Optional<OperatorException> refusal = new SettingsGate(cluster.state()).refusal();
         if (refusal.isPresent()) {
             throw refusal.get()
                     .withProblem("cannot rotate the signing key: " + refusal.get().problem())

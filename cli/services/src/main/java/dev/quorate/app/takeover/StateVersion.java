@@ -1,7 +1,8 @@
 package dev.quorate.app.takeover;
 
 import dev.quorate.app.Clusters;
-import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
@@ -21,7 +22,7 @@ public record StateVersion(Optional<FencingToken> token, Optional<ClusterSpec> s
             return new StateVersion(Optional.empty(), Optional.empty());
         }
         return new StateVersion(
-                Optional.of(state.get().claims().current().token()),
+                Optional.of(new ClaimState(state.get()).current().token()),
                 clusters.registry().readableSpec(name));
     }
 }

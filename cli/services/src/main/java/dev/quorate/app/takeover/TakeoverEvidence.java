@@ -4,18 +4,19 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.StoreClaims;
 import dev.quorate.certs.VerifyingKey;
-import dev.quorate.manager.apply.HostClaims;
-import dev.quorate.manager.host.fence.ClaimConflict;
-import dev.quorate.manager.host.fence.ClaimRecord;
-import dev.quorate.manager.host.fence.FencingToken;
-import dev.quorate.manager.host.fence.ObservedToken;
-import dev.quorate.manager.host.fence.SettingsVersion;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.HostClaims;
+import dev.quorate.manager.claim.SignedSettings;
+import dev.quorate.manager.claim.model.ClaimConflict;
+import dev.quorate.manager.claim.model.ClaimRecord;
+import dev.quorate.manager.claim.model.FencingToken;
+import dev.quorate.manager.claim.model.ObservedToken;
+import dev.quorate.manager.claim.model.SettingsVersion;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecResult;
 import dev.quorate.manager.state.directory.ManagerState;
-import dev.quorate.manager.state.directory.SignedSettings;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -158,7 +159,7 @@ record TakeoverEvidence(
     }
 
     static List<ObservedToken> knownTo(StoredClusterState state) throws IOException {
-        return state.claims().conflict().map(ClaimConflict::tokens).orElse(List.of());
+        return new ClaimState(state).conflict().map(ClaimConflict::tokens).orElse(List.of());
     }
 
     private TakeoverEvidence withTokens(List<ObservedToken> more) {

@@ -6,9 +6,9 @@ import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.Successions;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.claim.SignedSettings;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
-import dev.quorate.manager.state.directory.SignedSettings;
 
 import java.io.IOException;
 import java.util.ArrayList;

@@ -2,11 +2,11 @@ package dev.quorate.manager.control;
 
 import dev.quorate.SafetyCheck;
 import dev.quorate.manager.apply.EndpointsHook;
-import dev.quorate.manager.apply.ManagerFence;
 import dev.quorate.manager.apply.MemberPreflight;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.ProbeTimeout;
 import dev.quorate.manager.apply.StepRunner;
+import dev.quorate.manager.claim.ManagerFence;
 import dev.quorate.manager.control.Cluster.Request;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.node.NodeExecutor;

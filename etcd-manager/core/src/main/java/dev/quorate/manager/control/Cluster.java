@@ -6,10 +6,13 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.certs.ClusterPki;
-import dev.quorate.manager.apply.HostClaims;
-import dev.quorate.manager.apply.ManagerFence;
 import dev.quorate.manager.apply.MemberPreflight;
 import dev.quorate.manager.apply.OperationListener;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.HostClaims;
+import dev.quorate.manager.claim.ManagerFence;
+import dev.quorate.manager.claim.SettingsConfirmation;
+import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
@@ -33,7 +36,6 @@ import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.ManagerState;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -87,7 +89,7 @@ public abstract sealed class Cluster implements AutoCloseable
                         state.name(),
                         state.record().uid(),
                         pki::member,
-                        state.claims(),
+                        new ClaimState(state),
                         clock);
         this.hosts = connector.hosts().connect(hostOwner);
     }
@@ -184,7 +186,8 @@ public abstract sealed class Cluster implements AutoCloseable
     }
 
     ManagerFence newFence() {
-        return new ManagerFence(state.claims(), hosts, () -> connector.publisher().publish(this));
+        return new ManagerFence(
+                new ClaimState(state), hosts, () -> connector.publisher().publish(this));
     }
 
     DataDiagnosis diagnosisOf(DataDiagnosis.Source source) {
@@ -232,13 +235,13 @@ public abstract sealed class Cluster implements AutoCloseable
     /// @throws OperatorException if the spec weakens protection beyond the confirmation
     public void write(ClusterSpec spec, SettingsConfirmation confirmation) throws IOException {
         managerState.sharing().requireSafe(spec);
-        state.settings().store(spec, confirmation);
+        new SettingsGate(state).store(spec, confirmation);
     }
 
     /// Returns the age recipients of new backups; empty for plain text. They may come from the
     /// repository.
     public List<String> recipients() throws IOException {
-        return state.settings().recipients(spec());
+        return new SettingsGate(state).recipients(spec());
     }
 
     /// Observes all hosts and members, and marks rolled-back data as corrupt. A call that times out
@@ -301,7 +304,7 @@ public abstract sealed class Cluster implements AutoCloseable
     public HeldLock lock(Role role, String what, String person, Duration lockTimeout)
             throws IOException {
         if (role == Role.OPERATION) {
-            state.claims().requireCurrent();
+            new ClaimState(state).requireCurrent();
         }
         return take(role, what, person, lockTimeout);
     }

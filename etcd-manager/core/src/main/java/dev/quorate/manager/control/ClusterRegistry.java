@@ -8,7 +8,10 @@ import dev.quorate.Subcommand;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
-import dev.quorate.manager.host.fence.ClaimRecord;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.SettingsConfirmation;
+import dev.quorate.manager.claim.SettingsGate;
+import dev.quorate.manager.claim.model.ClaimRecord;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -22,7 +25,6 @@ import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.directory.ManagerState;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
@@ -348,9 +350,7 @@ public final class ClusterRegistry {
             requireAdoptable(spec);
             if (adoptedBefore(spec.name()).isPresent()) {
                 // A takeover retires the spec that the gate compares with.
-                managerState
-                        .clusterDirectory(spec.name())
-                        .settings()
+                new SettingsGate(managerState.clusterDirectory(spec.name()))
                         .requireConfirmed(spec, confirmation);
             }
             Optional<ClusterRecord> before =
@@ -366,7 +366,7 @@ public final class ClusterRegistry {
             }
             state.changePki(() -> ClusterPki.createSigner(pki));
             state.writeCredentials(secrets);
-            state.settings().store(spec, confirmation);
+            new SettingsGate(state).store(spec, confirmation);
             if (before.filter(record -> record.state() != State.DESTROYED).isEmpty()) {
                 state.write(KnownMembers.NONE);
             }
@@ -398,10 +398,11 @@ public final class ClusterRegistry {
             throws IOException {
         try (var _ = managerState.lock()) {
             StoredClusterState state = stateWithKey(spec, key);
-            boolean isNew = adoptedBefore(spec.name()).isEmpty() || state.settings().onlyRestores();
-            state.settings().storeFile(spec, written);
+            boolean isNew =
+                    adoptedBefore(spec.name()).isEmpty() || new SettingsGate(state).onlyRestores();
+            new SettingsGate(state).storeFile(spec, written);
             if (isNew) {
-                state.claims().inheritNextToken(ClaimRecord.Role.NEW_MANAGER);
+                new ClaimState(state).inheritNextToken(ClaimRecord.Role.NEW_MANAGER);
             }
             return activate(state, key);
         }
@@ -418,9 +419,9 @@ public final class ClusterRegistry {
             if (adoptedBefore(spec.name())
                     .filter(record -> record.state() != State.DESTROYED)
                     .isEmpty()) {
-                state.claims().inheritNextToken(ClaimRecord.Role.RESTORE_ONLY);
+                new ClaimState(state).inheritNextToken(ClaimRecord.Role.RESTORE_ONLY);
             }
-            state.settings().store(spec, SettingsConfirmation.NONE);
+            new SettingsGate(state).store(spec, SettingsConfirmation.NONE);
             state.writeCredentials(secrets);
             return activate(state, key);
         }
@@ -604,7 +605,7 @@ public final class ClusterRegistry {
         if (signer.isPresent()) {
             cluster.changePki(() -> ClusterPki.importSigner(pki, signer.get()));
         }
-        cluster.settings().store(spec, SettingsConfirmation.NONE);
+        new SettingsGate(cluster).store(spec, SettingsConfirmation.NONE);
         if (caDirectory.isPresent()) {
             importCas(caDirectory.get(), cluster, spec);
         } else {

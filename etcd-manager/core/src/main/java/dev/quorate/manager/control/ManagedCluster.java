@@ -4,13 +4,14 @@ import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.apply.CertificateValidity;
 import dev.quorate.manager.apply.EndpointsHook;
-import dev.quorate.manager.apply.ManagerFence;
 import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.apply.MemberPreflight;
 import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.ProbeTimeout;
 import dev.quorate.manager.apply.RestoredData;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.ManagerFence;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.host.Hosts;
@@ -165,7 +166,7 @@ public final class ManagedCluster extends Cluster {
             throws IOException, InterruptedException {
         ClusterView view = context.observe(spec, deadline, retry, purpose);
         // Every observation keeps what the hosts say about this manager.
-        var _ = state().claims().compare(view);
+        var _ = new ClaimState(state()).compare(view);
         if (state().writable() && ManagedDriver.catchUp(context, spec, view)) {
             return context.observe(spec, deadline, retry, purpose);
         }

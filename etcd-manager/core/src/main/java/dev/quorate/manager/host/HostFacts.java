@@ -1,6 +1,6 @@
 package dev.quorate.manager.host;
 
-import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Instant;

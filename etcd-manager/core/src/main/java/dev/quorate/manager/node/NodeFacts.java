@@ -1,9 +1,9 @@
 package dev.quorate.manager.node;
 
+import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.MemberFailure;
-import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.NodeView;
 

@@ -1,6 +1,6 @@
 package dev.quorate.manager.node;
 
-import dev.quorate.manager.apply.HostClaims;
+import dev.quorate.manager.claim.HostClaims;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.observe.data.DataDiagnosis;

@@ -5,12 +5,13 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
+import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.model.ObservedToken;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberList;
-import dev.quorate.manager.host.fence.ObservedToken;
 import dev.quorate.manager.node.NodeInspections.Inspection;
 import dev.quorate.manager.node.NodeRecords.Served;
 // view.
@@ -207,7 +208,7 @@ public final class NodeObserver {
                                                     owner.get()))));
         }
         try {
-            state.claims()
+            new ClaimState(state)
                     .requireAdmitted(
                             facts
                                     .token()

@@ -2,9 +2,9 @@ package dev.quorate.manager.observe;
 
 import dev.quorate.Problem;
 import dev.quorate.Remedy;
+import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.Host;
-import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import dev.quorate.OperatorException;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.claim.SettingsConfirmation;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
@@ -15,7 +16,6 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.directory.ManagerState;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -1,11 +1,11 @@
 package dev.quorate.manager.simulation;
 
-import dev.quorate.manager.host.fence.Claim;
-import dev.quorate.manager.host.fence.ClaimConflict;
-import dev.quorate.manager.host.fence.ClaimRecord;
-import dev.quorate.manager.host.fence.Claimant;
-import dev.quorate.manager.host.fence.ObservedToken;
-import dev.quorate.manager.host.fence.SettingsVersion;
+import dev.quorate.manager.claim.model.Claim;
+import dev.quorate.manager.claim.model.ClaimConflict;
+import dev.quorate.manager.claim.model.ClaimRecord;
+import dev.quorate.manager.claim.model.Claimant;
+import dev.quorate.manager.claim.model.ObservedToken;
+import dev.quorate.manager.claim.model.SettingsVersion;
 
 import java.util.List;
 import java.util.stream.LongStream;

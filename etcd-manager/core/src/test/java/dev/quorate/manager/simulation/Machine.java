@@ -1,5 +1,6 @@
 package dev.quorate.manager.simulation;
 
+import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.HostFacts.MemberProcess;
@@ -9,7 +10,6 @@ import dev.quorate.manager.host.MemberFailure.Cause;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.host.QuarantineName;
 import dev.quorate.manager.host.RecordReading;
-import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.spec.value.MemberId;

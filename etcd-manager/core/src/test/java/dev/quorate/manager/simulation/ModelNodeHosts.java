@@ -2,10 +2,10 @@ package dev.quorate.manager.simulation;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
+import dev.quorate.manager.claim.model.Claimant;
+import dev.quorate.manager.claim.model.FencingToken;
+import dev.quorate.manager.claim.model.ObservedToken;
 import dev.quorate.manager.host.DataFiles;
-import dev.quorate.manager.host.fence.Claimant;
-import dev.quorate.manager.host.fence.FencingToken;
-import dev.quorate.manager.host.fence.ObservedToken;
 import dev.quorate.manager.node.LogHeader;
 import dev.quorate.manager.node.NodeFacts;
 import dev.quorate.manager.node.NodeHosts;

@@ -1,9 +1,9 @@
 package dev.quorate.manager.simulation;
 
+import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd.ChangeOutcome;
 import dev.quorate.manager.etcd.Etcd.MembershipChange;
-import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.simulation.Entry.Change;

@@ -1,10 +1,10 @@
 package dev.quorate.restore.node;
 
+import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.FailureClassifier;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.WalReader;
-import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.host.ssh.ExternalNode;
 import dev.quorate.manager.node.LogHeader;
 import dev.quorate.manager.node.NodeFacts;

@@ -11,7 +11,7 @@ import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.log.ChangeLog;
-import dev.quorate.backup.log.RecoveryWindow.MissingRange;
+import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.repository.FaultyObjectStore;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.manager.spec.value.StoreAddress;

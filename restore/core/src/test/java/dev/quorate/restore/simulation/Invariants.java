@@ -2,8 +2,8 @@ package dev.quorate.restore.simulation;
 
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.log.RecoveryWindow;
-import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.manager.simulation.Violation;

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.manager.claim.SettingsConfirmation;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.state.directory.ManagerState;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.restore.kubernetes.KubeClient;
 
 import org.junit.jupiter.api.io.TempDir;

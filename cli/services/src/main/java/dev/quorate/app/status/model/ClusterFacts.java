@@ -14,7 +14,8 @@ import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.certs.CaRotation.Phase;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.manager.apply.EndpointsHook;
-import dev.quorate.manager.host.fence.ClaimConflict;
+import dev.quorate.manager.claim.UnconfirmedSettings;
+import dev.quorate.manager.claim.model.ClaimConflict;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.Capability;
@@ -22,7 +23,6 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.ReconcileStatus;
-import dev.quorate.manager.state.directory.UnconfirmedSettings;
 
 import java.time.Instant;
 import java.util.List;

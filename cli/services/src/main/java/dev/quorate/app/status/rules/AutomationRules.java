@@ -12,9 +12,9 @@ import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.DaemonRecipients;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
-import dev.quorate.manager.host.fence.ClaimConflict;
-import dev.quorate.manager.host.fence.SettingsVersion;
-import dev.quorate.manager.state.directory.SettingsGate;
+import dev.quorate.manager.claim.SettingsGate;
+import dev.quorate.manager.claim.model.ClaimConflict;
+import dev.quorate.manager.claim.model.SettingsVersion;
 
 import java.util.ArrayList;
 import java.util.List;

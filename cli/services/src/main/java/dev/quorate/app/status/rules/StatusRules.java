@@ -17,7 +17,7 @@ import dev.quorate.backup.history.CurrentLineage;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.certs.CertificateStatus.Usable;
-import dev.quorate.manager.host.fence.ClaimConflict;
+import dev.quorate.manager.claim.model.ClaimConflict;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.Quorum;

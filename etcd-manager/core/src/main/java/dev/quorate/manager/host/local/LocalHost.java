@@ -6,6 +6,8 @@ import dev.quorate.OperatorException;
 import dev.quorate.Problem;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
+import dev.quorate.manager.claim.host.FencingTokenFile;
+import dev.quorate.manager.claim.model.Claimant;
 import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.Device;
 import dev.quorate.manager.host.FailureClassifier;
@@ -16,7 +18,6 @@ import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.host.QuarantinedData;
 import dev.quorate.manager.host.RecordReading;
 import dev.quorate.manager.host.WalReader;
-import dev.quorate.manager.host.fence.Claimant;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ExternalCommand;
@@ -66,7 +67,12 @@ public final class LocalHost implements Hosts {
 
     /// Opens the hosts of a cluster, which refuse an earlier manager.
     public LocalHost(Path stateDirectory, InstantSource time, String clusterUid, Claimant manager) {
-        this(stateDirectory, time, Optional.of(new FencingTokenFile(clusterUid, manager)));
+        this(
+                stateDirectory,
+                time,
+                Optional.of(
+                        new FencingTokenFile(
+                                host -> MemberPaths.of(host).token(clusterUid), manager)));
     }
 
     private LocalHost(Path stateDirectory, InstantSource time, Optional<FencingTokenFile> tokens) {

@@ -9,15 +9,16 @@ import dev.quorate.ShellText;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.certs.MemberFiles;
+import dev.quorate.manager.claim.host.ClaimScript;
+import dev.quorate.manager.claim.model.ClaimRecord;
+import dev.quorate.manager.claim.model.Claimant;
+import dev.quorate.manager.claim.model.FencingToken;
+import dev.quorate.manager.claim.model.ObservedToken;
 import dev.quorate.manager.host.GuardScript;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.HostScript;
 import dev.quorate.manager.host.Upload;
 import dev.quorate.manager.host.WalReader;
-import dev.quorate.manager.host.fence.ClaimRecord;
-import dev.quorate.manager.host.fence.Claimant;
-import dev.quorate.manager.host.fence.FencingToken;
-import dev.quorate.manager.host.fence.ObservedToken;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.spec.value.MemberId;
@@ -292,7 +293,7 @@ public record ExternalNode(
                                     manager.stateRoot(),
                                     Subcommand.HOST_TRUST.on(manager.cluster()))
                             .run(HostScript.of(text), arguments, payload, deadline, output);
-            claim.requireAdmitted(result);
+            claim.requireAdmitted(result.exitCode(), result.out());
             if (result.exitCode() != 0) {
                 var reason = result.err().strip().lines().reduce((_, last) -> last);
                 throw failed(

@@ -1,5 +1,6 @@
 package dev.quorate.manager.host.ssh;
 
+import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.Device;
 import dev.quorate.manager.host.FailureClassifier;
@@ -11,7 +12,6 @@ import dev.quorate.manager.host.MemberRecordFormat;
 import dev.quorate.manager.host.QuarantineName;
 import dev.quorate.manager.host.RecordReading;
 import dev.quorate.manager.host.WalReader;
-import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.spec.HostSpec;
 
 import java.nio.charset.StandardCharsets;

@@ -10,6 +10,8 @@ import dev.quorate.Text;
 import dev.quorate.certs.KeyPairDirectory;
 import dev.quorate.certs.MemberFiles;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.claim.host.ClaimScript;
+import dev.quorate.manager.claim.model.Claimant;
 import dev.quorate.manager.host.GuardRefusal;
 import dev.quorate.manager.host.GuardScript;
 import dev.quorate.manager.host.HostFacts;
@@ -22,7 +24,6 @@ import dev.quorate.manager.host.QuarantinedData;
 import dev.quorate.manager.host.RecordReading;
 import dev.quorate.manager.host.RecordRules;
 import dev.quorate.manager.host.Upload;
-import dev.quorate.manager.host.fence.Claimant;
 import dev.quorate.manager.host.ssh.SshConnection.Result;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
@@ -518,7 +519,7 @@ public final class SshHost implements Hosts {
                             call,
                             payload,
                             deadline);
-            claim.requireAdmitted(result);
+            claim.requireAdmitted(result.exitCode(), result.out());
             if (result.exitCode() != REFUSED || !result.out().startsWith(stale)) {
                 return result;
             }

@@ -14,7 +14,7 @@ import java.util.Optional;
 
 /// Remembers the earlier primary stores of a cluster, and whether each is marked. A marked store
 /// has signed settings that name the current stores, so that an older recovery kit does not lead to
-/// outdated backups. The [SettingsGate] adds the stores, because every spec passes through it.
+/// outdated backups. The `SettingsGate` adds the stores, because every spec passes through it.
 public record FormerStores(StoredClusterState state) {
 
     /// @param settings see [StoreAddress#settings]
@@ -37,7 +37,7 @@ public record FormerStores(StoredClusterState state) {
 
     /// Records that one spec replaces another. After a change of the stores, all former ones are
     /// due again, so that the oldest kit leads to the current store too.
-    void recordChange(ClusterSpec before, ClusterSpec after) throws IOException {
+    public void recordChange(ClusterSpec before, ClusterSpec after) throws IOException {
         if (storeIds(before).equals(storeIds(after))) {
             return;
         }

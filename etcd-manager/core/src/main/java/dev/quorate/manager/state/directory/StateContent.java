@@ -24,7 +24,7 @@ record StateContent(Map<String, String> values, Map<String, Map<String, Entry>> 
             List.of(
                     "record.json",
                     StoredClusterState.MANAGER,
-                    ClaimState.FILE,
+                    StoredClusterState.CLAIM,
                     "restore-abandoned",
                     "spool/archived.json",
                     "spool/pending-snapshot");

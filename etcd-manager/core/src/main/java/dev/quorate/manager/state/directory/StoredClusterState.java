@@ -55,11 +55,17 @@ public final class StoredClusterState implements ClusterState, DataDiagnosis.Res
     /// escrow.
     public static final String MANAGER = "manager.json";
 
+    /// The name of the manager's claim in the state and in the escrow.
+    public static final String CLAIM = "claim.json";
+
+    /// Exists while an unknown key claims to have replaced the signing key.
+    public static final String UNKNOWN_SUCCESSOR = "records/unknown-successor";
+
     /// The public facts of the cluster's recovery kit.
     public static final String RECOVERY_KIT = "records/recovery-kit.json";
 
     private static final Logger LOG = LoggerFactory.getLogger(StoredClusterState.class);
-    static final String SPEC = "cluster.yaml";
+    public static final String SPEC = "cluster.yaml";
     private static final String PKI = "pki";
     private static final String SNAPSHOT = "records/snapshot-of-";
     private static final String PASSWORD = "password";
@@ -121,7 +127,7 @@ public final class StoredClusterState implements ClusterState, DataDiagnosis.Res
         return directory.getFileName().toString();
     }
 
-    boolean exists() {
+    public boolean exists() {
         return exists(recordFile().key());
     }
 
@@ -136,10 +142,6 @@ public final class StoredClusterState implements ClusterState, DataDiagnosis.Res
     /// Returns the spec's file. With a shared store, this is a copy.
     public Path specFile() {
         return store.files(key(SPEC));
-    }
-
-    public SettingsGate settings() {
-        return new SettingsGate(this);
     }
 
     private StateRecord<ClusterRecord> recordFile() {
@@ -194,10 +196,6 @@ public final class StoredClusterState implements ClusterState, DataDiagnosis.Res
         } catch (OperatorException | IOException refused) {
             return false;
         }
-    }
-
-    public ClaimState claims() {
-        return new ClaimState(this);
     }
 
     public Path pki() {

@@ -21,6 +21,7 @@ import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.verify.HighWatermark;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.claim.SettingsConfirmation;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.host.local.ScratchDirectory;
@@ -29,7 +30,6 @@ import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecResult;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.ManagerState;
-import dev.quorate.manager.state.directory.SettingsConfirmation;
 
 import java.io.Closeable;
 import java.io.IOException;

@@ -1,6 +1,6 @@
-package dev.quorate.manager.state.directory;
+package dev.quorate.manager.claim;
 
-import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 

@@ -1,12 +1,12 @@
-package dev.quorate.manager.apply;
+package dev.quorate.manager.claim;
 
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
 import dev.quorate.Remedy;
+import dev.quorate.manager.claim.model.FencingToken;
+import dev.quorate.manager.claim.model.ObservedToken;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.HostFacts;
-import dev.quorate.manager.host.fence.FencingToken;
-import dev.quorate.manager.host.fence.ObservedToken;
 import dev.quorate.manager.host.ssh.ChangedHostKeys;
 import dev.quorate.manager.host.ssh.SshException;
 import dev.quorate.manager.observe.FanOut;

@@ -1,4 +1,4 @@
-package dev.quorate.manager.host.fence;
+package dev.quorate.manager.claim.model;
 
 import java.util.stream.Stream;
 

@@ -1,4 +1,4 @@
-package dev.quorate.manager.state.directory;
+package dev.quorate.manager.claim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -6,15 +6,17 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import dev.quorate.OperatorException;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
-import dev.quorate.manager.host.fence.ClaimRecord;
-import dev.quorate.manager.host.fence.FencingToken;
-import dev.quorate.manager.host.fence.ObservedToken;
+import dev.quorate.manager.claim.model.ClaimRecord;
+import dev.quorate.manager.claim.model.FencingToken;
+import dev.quorate.manager.claim.model.ObservedToken;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -156,9 +158,9 @@ class SettingsGateTest {
     void omissionIsNotCoveredByAnInterruptedRegistration() throws IOException {
         SignedSettings store = publish(manager(LONGER), SignedSettings.NONE);
         StoredClusterState interrupted = unregistered();
-        storeFile(interrupted.settings(), LONGER);
+        storeFile(new SettingsGate(interrupted), LONGER);
 
-        storeFile(interrupted.settings(), DEFAULTS);
+        storeFile(new SettingsGate(interrupted), DEFAULTS);
         SettingsGate gate = activate(interrupted);
 
         assertThat(gate.release(store, true)).isEmpty();
@@ -171,7 +173,10 @@ class SettingsGateTest {
         SignedSettings first = publish(old, SignedSettings.NONE);
 
         assertThat(token(publish(pod(DEFAULTS, first), first))).isEqualTo(token(first));
-        assertThat(old.state().claims().current().admits(token(publish(pod(LONGER, first), first))))
+        assertThat(
+                        new ClaimState(old.state())
+                                .current()
+                                .admits(token(publish(pod(LONGER, first), first))))
                 .isFalse();
     }
 
@@ -243,14 +248,14 @@ class SettingsGateTest {
         SettingsGate manager = manager(ENCRYPTED);
         SignedSettings first = publish(manager, SignedSettings.NONE);
         SettingsGate laptop = manager(ENCRYPTED);
-        laptop.state().claims().inheritNextToken(ClaimRecord.Role.RESTORE_ONLY);
+        new ClaimState(laptop.state()).inheritNextToken(ClaimRecord.Role.RESTORE_ONLY);
         assertThat(observe(laptop, first)).isTrue();
 
         confirm(manager, ENCRYPTED.replace(KEY, OTHER_KEY));
         SignedSettings second = publish(manager, first);
 
         assertThat(observe(laptop, second)).isTrue();
-        assertThat(laptop.state().claims().current().token()).isEqualTo(token(second));
+        assertThat(new ClaimState(laptop.state()).current().token()).isEqualTo(token(second));
         assertThat(recipients(laptop, second)).containsExactly(OTHER_KEY);
         assertThat(laptop.release(second, true)).isEmpty();
         assertThat(laptop.release(SignedSettings.NONE, false)).isEmpty();
@@ -259,7 +264,7 @@ class SettingsGateTest {
 
     private SettingsGate manager(String fields) throws IOException {
         StoredClusterState state = unregistered();
-        state.settings().store(spec(fields), SettingsConfirmation.NONE);
+        new SettingsGate(state).store(spec(fields), SettingsConfirmation.NONE);
         return activate(state);
     }
 
@@ -281,21 +286,20 @@ class SettingsGateTest {
                         ClusterRecord.State.ACTIVE,
                         "",
                         true));
-        return state.settings();
+        return new SettingsGate(state);
     }
 
     private SettingsGate pod(String fields, SignedSettings store) throws IOException {
         SettingsGate gate = manager(fields);
         storeFile(gate, fields);
-        gate.state().claims().inheritNextToken(ClaimRecord.Role.NEW_MANAGER);
+        new ClaimState(gate.state()).inheritNextToken(ClaimRecord.Role.NEW_MANAGER);
         assertThat(observe(gate, store)).isTrue();
         return gate;
     }
 
     /// Returns whether the state is current according to the store's token.
     private static boolean observe(SettingsGate gate, SignedSettings store) throws IOException {
-        return gate.state()
-                .claims()
+        return new ClaimState(gate.state())
                 .compare(List.of(ObservedToken.inStore(token(store))))
                 .isEmpty();
     }

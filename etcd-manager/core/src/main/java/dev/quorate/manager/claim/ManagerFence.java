@@ -1,4 +1,4 @@
-package dev.quorate.manager.apply;
+package dev.quorate.manager.claim;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
@@ -6,9 +6,9 @@ import dev.quorate.Problem;
 import dev.quorate.Remedy;
 import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
+import dev.quorate.manager.claim.model.Claim;
+import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.host.Host;
-import dev.quorate.manager.host.fence.Claim;
-import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.model.Decision;
@@ -17,7 +17,6 @@ import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.state.directory.ClaimState;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

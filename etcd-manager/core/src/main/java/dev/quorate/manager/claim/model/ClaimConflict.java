@@ -1,4 +1,4 @@
-package dev.quorate.manager.host.fence;
+package dev.quorate.manager.claim.model;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;

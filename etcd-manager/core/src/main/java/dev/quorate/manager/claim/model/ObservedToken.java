@@ -1,4 +1,4 @@
-package dev.quorate.manager.host.fence;
+package dev.quorate.manager.claim.model;
 
 /// A fencing token from an authentic source: a host's record, or an object that a trusted key has
 /// signed.

@@ -1,13 +1,14 @@
-package dev.quorate.manager.state.directory;
+package dev.quorate.manager.claim;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.io.Sha256;
-import dev.quorate.manager.host.fence.SettingsVersion;
+import dev.quorate.manager.claim.model.SettingsVersion;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.nio.file.Files;

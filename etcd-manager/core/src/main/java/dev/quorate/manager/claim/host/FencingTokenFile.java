@@ -1,10 +1,10 @@
-package dev.quorate.manager.host.local;
+package dev.quorate.manager.claim.host;
 
 import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
-import dev.quorate.manager.host.fence.Claimant;
-import dev.quorate.manager.host.fence.FencingToken;
-import dev.quorate.manager.host.fence.ObservedToken;
+import dev.quorate.manager.claim.model.Claimant;
+import dev.quorate.manager.claim.model.FencingToken;
+import dev.quorate.manager.claim.model.ObservedToken;
 import dev.quorate.manager.spec.HostSpec;
 
 import org.slf4j.Logger;
@@ -16,13 +16,16 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.Function;
 
 /// Keeps the fencing token of a cluster's manager next to a data directory on this machine.
-record FencingTokenFile(String clusterUid, Claimant manager) {
+///
+/// @param files returns the path of the token of a host
+public record FencingTokenFile(Function<HostSpec, Path> files, Claimant manager) {
     private static final Logger LOG = LoggerFactory.getLogger(FencingTokenFile.class);
 
-    Optional<FencingToken> read(HostSpec host) throws IOException {
-        Path file = MemberPaths.of(host).token(clusterUid);
+    public Optional<FencingToken> read(HostSpec host) throws IOException {
+        Path file = files.apply(host);
         if (!Files.exists(file)) {
             return Optional.empty();
         }
@@ -30,19 +33,18 @@ record FencingTokenFile(String clusterUid, Claimant manager) {
     }
 
     /// @throws OperatorException if the manager does not admit the recorded fencing token
-    void claim(HostSpec host) throws IOException {
+    public void claim(HostSpec host) throws IOException {
         Optional<FencingToken> recorded = read(host);
         if (recorded.isPresent()) {
             manager.require(ObservedToken.onHost(host.name(), recorded.get()));
         }
         FencingToken own = manager.current().token();
-        MemberPaths paths = MemberPaths.of(host);
-        if (recorded.equals(Optional.of(own)) || !Files.isDirectory(paths.parent())) {
+        Path file = files.apply(host);
+        if (recorded.equals(Optional.of(own)) || !Files.isDirectory(file.resolveSibling(""))) {
             return;
         }
         try {
-            DurableFiles.replace(
-                    paths.token(clusterUid), own.text().getBytes(StandardCharsets.ISO_8859_1));
+            DurableFiles.replace(file, own.text().getBytes(StandardCharsets.ISO_8859_1));
         } catch (ClosedByInterruptException interrupted) {
             throw interrupted;
         } catch (IOException | OperatorException failed) {

@@ -1,22 +1,23 @@
-package dev.quorate.manager.state.directory;
+package dev.quorate.manager.claim;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.OperatorException;
-import dev.quorate.manager.host.fence.Claim;
-import dev.quorate.manager.host.fence.ClaimConflict;
-import dev.quorate.manager.host.fence.ClaimRecord;
-import dev.quorate.manager.host.fence.ClaimRecord.Role;
-import dev.quorate.manager.host.fence.Claimant;
-import dev.quorate.manager.host.fence.FencingToken;
-import dev.quorate.manager.host.fence.ObservedToken;
-import dev.quorate.manager.host.fence.SettingsVersion;
+import dev.quorate.manager.claim.model.Claim;
+import dev.quorate.manager.claim.model.ClaimConflict;
+import dev.quorate.manager.claim.model.ClaimRecord;
+import dev.quorate.manager.claim.model.ClaimRecord.Role;
+import dev.quorate.manager.claim.model.Claimant;
+import dev.quorate.manager.claim.model.FencingToken;
+import dev.quorate.manager.claim.model.ObservedToken;
+import dev.quorate.manager.claim.model.SettingsVersion;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.StateStore;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -38,10 +39,6 @@ import java.util.stream.Stream;
 /// A contradicting token is kept until a takeover, so that a manager stays deposed when the
 /// evidence becomes unreachable.
 public record ClaimState(StoredClusterState state) implements Claimant {
-    /// The name of the [ClaimRecord] in the state and in the escrow.
-    public static final String FILE = "claim.json";
-
-    static final String UNKNOWN_SUCCESSOR = "records/unknown-successor";
 
     record NewerTokens(int format, List<ObservedToken> tokens) {}
 
@@ -49,7 +46,8 @@ public record ClaimState(StoredClusterState state) implements Claimant {
     record Published(int format, FencingToken token) {}
 
     private StateRecord<ClaimRecord> file() {
-        return new StateRecord<>(state.store(), state.key(FILE), ClaimRecord.class);
+        return new StateRecord<>(
+                state.store(), state.key(StoredClusterState.CLAIM), ClaimRecord.class);
     }
 
     private StateRecord<NewerTokens> newerFile() {
@@ -184,7 +182,7 @@ public record ClaimState(StoredClusterState state) implements Claimant {
         boolean hasEscrow = !spec.backup().escrow().isEmpty();
         boolean keepsRecipients = true;
         for (ObservedToken seen : newer) {
-            keepsRecipients &= state.settings().hasRecipientsOf(seen.token(), spec);
+            keepsRecipients &= new SettingsGate(state).hasRecipientsOf(seen.token(), spec);
         }
         return new ClaimConflict(state.name(), own, newer, hasEscrow, keepsRecipients);
     }
@@ -311,7 +309,7 @@ public record ClaimState(StoredClusterState state) implements Claimant {
     /// Returns the object in which an untrusted key says that it has replaced the signing key.
     public Optional<String> unknownSuccessor() throws IOException {
         return state.store()
-                .read(state.key(UNKNOWN_SUCCESSOR))
+                .read(state.key(StoredClusterState.UNKNOWN_SUCCESSOR))
                 .map(bytes -> new String(bytes, UTF_8));
     }
 
@@ -323,11 +321,11 @@ public record ClaimState(StoredClusterState state) implements Claimant {
         if (object.isPresent()) {
             state.store()
                     .write(
-                            state.key(UNKNOWN_SUCCESSOR),
+                            state.key(StoredClusterState.UNKNOWN_SUCCESSOR),
                             object.get().getBytes(UTF_8),
                             StateStore.Durability.SYNC);
         } else {
-            state.store().delete(state.key(UNKNOWN_SUCCESSOR));
+            state.store().delete(state.key(StoredClusterState.UNKNOWN_SUCCESSOR));
         }
     }
 }

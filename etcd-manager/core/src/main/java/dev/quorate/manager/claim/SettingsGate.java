@@ -1,4 +1,4 @@
-package dev.quorate.manager.state.directory;
+package dev.quorate.manager.claim;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -8,8 +8,8 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.io.DurableFiles;
-import dev.quorate.manager.host.fence.ClaimRecord;
-import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.claim.model.ClaimRecord;
+import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
@@ -17,6 +17,7 @@ import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.StateStamp;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -152,7 +153,7 @@ public record SettingsGate(StoredClusterState state) {
     }
 
     private boolean hasUnknownSuccessor() throws IOException {
-        return state.claims().unknownSuccessor().isPresent() && hasSpecInForce();
+        return new ClaimState(state).unknownSuccessor().isPresent() && hasSpecInForce();
     }
 
     private ClusterSpec acceptedSpec(SettingsInForce inForce) throws IOException {
@@ -242,7 +243,9 @@ public record SettingsGate(StoredClusterState state) {
     /// has had this cluster's settings.
     private void rememberFormerStore(ClusterSpec next) throws IOException {
         Optional<ClusterSpec> accepted = read().acceptedSpec();
-        if (accepted.isPresent() && hasSpecInForce() && state.claims().published().isPresent()) {
+        if (accepted.isPresent()
+                && hasSpecInForce()
+                && new ClaimState(state).published().isPresent()) {
             state.formerStores().recordChange(accepted.get(), next);
         }
     }
@@ -426,7 +429,7 @@ public record SettingsGate(StoredClusterState state) {
     private SettingsInForce joined(SettingsInForce known, SignedSettings signed, ClusterSpec own)
             throws IOException {
         // A state that has matched the store before knows the settings that the store has lost.
-        boolean firstContact = state.claims().published().isEmpty();
+        boolean firstContact = new ClaimState(state).published().isEmpty();
         boolean unknown = signed.unreadable() && firstContact;
         if (isSuperseded(signed, true) || (signed.newest().isEmpty() && !firstContact)) {
             return known.withRepository(known.signed(), false);
@@ -445,7 +448,7 @@ public record SettingsGate(StoredClusterState state) {
 
     /// Returns whether this state has already published a successor of the settings.
     private boolean isSuperseded(SignedSettings signed, boolean configured) throws IOException {
-        Optional<FencingToken> published = state.claims().published();
+        Optional<FencingToken> published = new ClaimState(state).published();
         if (published.isEmpty() || signed.newest().isEmpty()) {
             return false;
         }
@@ -456,12 +459,12 @@ public record SettingsGate(StoredClusterState state) {
         }
         FencingToken token = version.token();
         return FencingToken.ORDER.compare(token, published.get()) < 0
-                && state.claims().recorded().descendsFrom(token.settings());
+                && new ClaimState(state).recorded().descendsFrom(token.settings());
     }
 
     /// Returns whether a machine that only restores has already seen a later fencing token.
     private boolean wasPutBack(SignedSettings signed) throws IOException {
-        FencingToken followed = state.claims().recorded().token();
+        FencingToken followed = new ClaimState(state).recorded().token();
         return onlyRestores()
                 && signed.token()
                         .filter(token -> FencingToken.ORDER.compare(token, followed) < 0)
@@ -472,7 +475,7 @@ public record SettingsGate(StoredClusterState state) {
     /// pod has inherited the store's fencing token. If its spec has other policies, they need a new
     /// version, so that the daemon publishes them and the old pod stops pruning.
     private void continueFrom(SignedSettings signed, ClusterSpec own) throws IOException {
-        ClaimState claims = state.claims();
+        ClaimState claims = new ClaimState(state);
         Optional<SignedSettings.Version> version = signed.newest();
         Optional<FencingToken> token = signed.token();
         ClaimRecord record = claims.current();
@@ -533,7 +536,7 @@ public record SettingsGate(StoredClusterState state) {
         }
 
         // The fencing token comes first, so that the spec is never older.
-        FencingToken token = state.claims().current().token();
+        FencingToken token = new ClaimState(state).current().token();
         ClusterSpec own = storedSpec();
         if (refusal(read(), own).isPresent()) {
             return Optional.empty();
@@ -543,7 +546,7 @@ public record SettingsGate(StoredClusterState state) {
 
     /// Records that the configured store has the settings. Their confirmations are then used up.
     public void recordPublished(Released settings) throws IOException {
-        state.claims().recordPublished(settings.token());
+        new ClaimState(state).recordPublished(settings.token());
         SettingsInForce known = read();
         if (known.equals(known.published(settings.spec()))) {
             return;
@@ -560,10 +563,10 @@ public record SettingsGate(StoredClusterState state) {
     /// Returns the fencing token for a new backup. A token that the store's settings never reach
     /// would make every other manager look outdated.
     public Optional<FencingToken> backupToken() throws IOException {
-        if (state.claims().published().isEmpty() || refusal().isPresent()) {
+        if (new ClaimState(state).published().isEmpty() || refusal().isPresent()) {
             return Optional.empty();
         }
-        return Optional.of(state.claims().current().token());
+        return Optional.of(new ClaimState(state).current().token());
     }
 
     /// Returns stamps that change with everything on this side of a comparison.
@@ -571,13 +574,13 @@ public record SettingsGate(StoredClusterState state) {
         return List.of(
                 state.specStamp(),
                 file().stamp(),
-                state.store().stamp(state.key(ClaimState.FILE)),
-                state.store().stamp(state.key(ClaimState.UNKNOWN_SUCCESSOR)));
+                state.store().stamp(state.key(StoredClusterState.CLAIM)),
+                state.store().stamp(state.key(StoredClusterState.UNKNOWN_SUCCESSOR)));
     }
 
     /// Returns whether this machine was registered only to restore the cluster.
     public boolean onlyRestores() throws IOException {
-        return state.claims().recorded().role() == ClaimRecord.Role.RESTORE_ONLY;
+        return new ClaimState(state).recorded().role() == ClaimRecord.Role.RESTORE_ONLY;
     }
 
     /// Returns whether the stored spec is one whose protection must be kept. A cluster that is

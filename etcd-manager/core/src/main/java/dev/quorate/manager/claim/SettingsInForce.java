@@ -1,4 +1,4 @@
-package dev.quorate.manager.state.directory;
+package dev.quorate.manager.claim;
 
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
