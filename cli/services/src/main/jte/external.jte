@@ -1,5 +1,5 @@
 @import static dev.quorate.app.restore.OwnerProcedure.SNAPSHOT
-@import static dev.quorate.manager.spec.ExternalSpec.Installation.*
+@import static dev.quorate.manager.spec.AdoptedAccess.Installation.*
 @param Runbook book
 @param OwnerProcedure owner
 !{var name = book.name();}

@@ -6,11 +6,11 @@ import dev.quorate.Text;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.hosts.servers.Fleet;
 import dev.quorate.tests.local.repair.DaemonTestCluster;
-import dev.quorate.tests.support.ExternalEtcd;
-import dev.quorate.tests.support.ExternalEtcd.Transport;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.RunningCommand;
 import dev.quorate.tests.support.StateEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd.Transport;
 
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -42,7 +42,7 @@ final class SharedDaemonsBench {
     private static final Pattern STREAMING =
             Pattern.compile("(?m)^quorate_archive_state\\{.*state=\"streaming\"} 1");
 
-    private final List<ExternalEtcd> processes = new ArrayList<>();
+    private final List<UnmanagedEtcd> processes = new ArrayList<>();
     private final StateEtcd state;
     private final Path directory;
     private final Duration time;
@@ -102,7 +102,7 @@ final class SharedDaemonsBench {
         var name = "c%03d".formatted(clusters);
         if (clusters++ % NAMES_PER_PROCESS == 0) {
             processes.add(
-                    ExternalEtcd.start(
+                    UnmanagedEtcd.start(
                             Fleet.VERSION, directory.resolve(name), 1, Transport.MUTUAL_TLS));
         }
         var adopt = new ArrayList<>(List.of("cluster", "adopt", name, "--yes"));

@@ -3,7 +3,7 @@ package dev.quorate.tests.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.claim.model.FencingToken;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.junit.jupiter.api.Test;

@@ -3,7 +3,7 @@ package dev.quorate.tests.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.simulation.TestTier;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.tests.simulation.HistoryDay.Installation;
 
 import org.junit.jupiter.api.Tag;
@@ -27,7 +27,7 @@ class HistoryDaySimulationTest {
     private static void play(long seed, Script script) throws IOException {
         AdoptedStory.play(
                 seed,
-                ExternalSpec.Installation.SYSTEMD,
+                AdoptedAccess.Installation.SYSTEMD,
                 0,
                 story -> script.play(new HistoryDay(story, seed), story));
     }

@@ -6,7 +6,7 @@ import dev.quorate.backup.history.LostHistory;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.simulation.Keyspace;
 import dev.quorate.manager.simulation.ModelOwner;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Directories;
 

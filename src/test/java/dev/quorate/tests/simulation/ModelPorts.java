@@ -25,7 +25,7 @@ import dev.quorate.manager.simulation.Keyspace;
 import dev.quorate.manager.simulation.MemberImage;
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.simulation.ModelSite;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -170,7 +170,7 @@ final class ModelPorts {
     /// Reports the first serving member, whatever the endpoints are.
     private final class Checks implements EtcdChecks {
         @Override
-        public ConnectionCheck.Result connection(ExternalSpec spec) {
+        public ConnectionCheck.Result connection(AdoptedAccess spec) {
             MemberImage member = deployment.site.served(deployment.serving().getFirst());
             return new ConnectionCheck.Result(
                     member.clusterId(),
@@ -183,7 +183,7 @@ final class ModelPorts {
 
         @Override
         public ConnectionCheck.Result keyspace(
-                ExternalSpec spec, ConnectionCheck.Result found, ScratchDirectory scratch) {
+                AdoptedAccess spec, ConnectionCheck.Result found, ScratchDirectory scratch) {
             return found;
         }
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.notify.PlannedWork;
 import dev.quorate.app.status.model.Condition;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.Test;

@@ -8,7 +8,7 @@ import static dev.quorate.tests.simulation.OpenFault.REJECTED_LOGIN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.simulation.ModelProgram;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.drill.RestoreReadiness;

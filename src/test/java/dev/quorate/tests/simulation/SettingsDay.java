@@ -8,7 +8,7 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.simulation.ModelProgram;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.local.gameday.Scenario;
 import dev.quorate.tests.simulation.SettingsAudit.MachineState;

@@ -12,7 +12,7 @@ import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.claim.model.ObservedToken;
 import dev.quorate.manager.claim.model.SettingsVersion;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.StoredClusterState;
 

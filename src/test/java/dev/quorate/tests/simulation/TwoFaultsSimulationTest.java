@@ -13,7 +13,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.manager.simulation.TestTier;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;

@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 /// An etcd cluster with mutual TLS that holds shared state, and the variables that select it.
 ///
 /// @param identity the file with the age identity
-public record StateEtcd(ExternalEtcd etcd, Path identity) implements AutoCloseable {
+public record StateEtcd(UnmanagedEtcd etcd, Path identity) implements AutoCloseable {
     private static final String IDENTITY =
             "AGE-SECRET-KEY-1GFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPQ4EGAEX";
 
@@ -23,7 +23,8 @@ public record StateEtcd(ExternalEtcd etcd, Path identity) implements AutoCloseab
 
     public static StateEtcd start(Path directory, int members) throws IOException {
         var etcd =
-                ExternalEtcd.start("3.6.16", directory, members, ExternalEtcd.Transport.MUTUAL_TLS);
+                UnmanagedEtcd.start(
+                        "3.6.16", directory, members, UnmanagedEtcd.Transport.MUTUAL_TLS);
         return new StateEtcd(
                 etcd, Files.writeString(directory.resolve("state.key"), IDENTITY + "\n"));
     }

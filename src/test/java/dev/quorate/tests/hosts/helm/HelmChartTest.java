@@ -3,8 +3,8 @@ package dev.quorate.tests.hosts.helm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.codec.SpecOrigin;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.tests.support.hosts.Workstation;
@@ -137,7 +137,7 @@ class HelmChartTest {
         }
         assertThat(only(objects, "Deployment").toString()).contains("--listen=127.0.0.1:7380");
         assertThat(spec(objects).access().installation())
-                .isEqualTo(ExternalSpec.Installation.KUBEADM);
+                .isEqualTo(AdoptedAccess.Installation.KUBEADM);
     }
 
     @Test

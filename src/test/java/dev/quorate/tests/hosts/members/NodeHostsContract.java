@@ -17,7 +17,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.NodeView.Activity;
 import dev.quorate.manager.observe.Observer;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.tests.support.Quorate;
@@ -55,9 +55,10 @@ public abstract class NodeHostsContract {
                         Services.system(variables, InstantSource.system())
                                 .clusters()
                                 .open("prod")) {
-            ExternalSpec access = cluster.spec().access();
+            AdoptedAccess access = cluster.spec().access();
             SshHost.Owner manager =
-                    cluster.node(ExternalSpec.host("any", "127.0.0.1", Optional.empty())).manager();
+                    cluster.node(AdoptedAccess.host("any", "127.0.0.1", Optional.empty()))
+                            .manager();
             try (NodeHosts nodes =
                     Ports.system(variables, InstantSource.system())
                             .connector()

@@ -5,7 +5,7 @@ import static dev.quorate.tests.hosts.members.AdoptedCommands.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.support.AdoptedRelease;
 import dev.quorate.tests.support.Quorate;
@@ -33,12 +33,12 @@ import java.util.Optional;
 class SystemdMembersIT {
     private static final ClientCredentials PLAIN =
             ClientCredentials.of(
-                    new ExternalSpec(
+                    new AdoptedAccess(
                             List.of(URI.create("http://127.0.0.1:2379")),
                             Optional.empty(),
                             Optional.empty(),
                             Optional.empty(),
-                            ExternalSpec.Installation.OTHER));
+                            AdoptedAccess.Installation.OTHER));
 
     @RegisterExtension private final Quorate quorate = Quorate.offlineForEachTest();
     @RegisterExtension private final Quorate other = Quorate.offlineForEachTest();

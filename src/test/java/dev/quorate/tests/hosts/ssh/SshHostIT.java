@@ -17,7 +17,7 @@ import dev.quorate.manager.host.HostFacts.MemberProcess;
 import dev.quorate.manager.host.MemberFailure.Cause;
 import dev.quorate.manager.host.MemberRecord.State;
 import dev.quorate.manager.host.QuarantinedData;
-import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.host.ssh.AdoptedNode;
 import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.host.ssh.SshException;
 import dev.quorate.manager.host.ssh.SshHost;
@@ -113,11 +113,11 @@ class SshHostIT extends HostContract {
 
     @Test
     void adoptedNodeRejectsChangesButNotReadsOnceItIsClaimed() throws Exception {
-        var first = new ExternalNode(host(), manager(0), Optional.of("etcd.service"));
+        var first = new AdoptedNode(host(), manager(0), Optional.of("etcd.service"));
         first.claim();
         assertThat(first.token()).isEmpty();
 
-        new ExternalNode(host(), manager(1), Optional.of("etcd")).claim();
+        new AdoptedNode(host(), manager(1), Optional.of("etcd")).claim();
 
         assertRefused(
                 ErrorCode.MANAGER_REPLACED,

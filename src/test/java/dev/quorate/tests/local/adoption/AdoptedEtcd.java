@@ -10,9 +10,9 @@ import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Directories;
-import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.RunningCommand;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.awaitility.Awaitility;
 
@@ -38,12 +38,12 @@ public final class AdoptedEtcd {
     private static final JsonMapper JSON = new JsonMapper();
 
     private final Quorate quorate;
-    private final ExternalEtcd etcd;
+    private final UnmanagedEtcd etcd;
     private final Path directory;
     private final int metricsPort = TestPorts.free();
 
     /// Adopts the cluster through its first member only, and makes the archiver flush every second.
-    public AdoptedEtcd(Quorate quorate, ExternalEtcd etcd, Path directory, String... options)
+    public AdoptedEtcd(Quorate quorate, UnmanagedEtcd etcd, Path directory, String... options)
             throws IOException {
         this(directory, quorate, etcd);
         var flags = new ArrayList<>(etcd.adoptFlags());
@@ -58,20 +58,20 @@ public final class AdoptedEtcd {
         edit("snapshots:\n", "snapshots:\n      enabled: false\n");
     }
 
-    private AdoptedEtcd(Path directory, Quorate quorate, ExternalEtcd etcd) {
+    private AdoptedEtcd(Path directory, Quorate quorate, UnmanagedEtcd etcd) {
         this.quorate = quorate;
         this.etcd = etcd;
         this.directory = directory;
     }
 
     /// Returns a cluster that a daemon with `--spec` registers.
-    static AdoptedEtcd ofPod(Quorate pod, ExternalEtcd etcd, Path directory) {
+    static AdoptedEtcd ofPod(Quorate pod, UnmanagedEtcd etcd, Path directory) {
         return new AdoptedEtcd(directory, pod, etcd);
     }
 
     /// Copies the only member's data and the state directory to another machine, as a restore of a
     /// virtual machine does. The daemon must be stopped.
-    AdoptedEtcd cloneTo(Quorate machine, ExternalEtcd other) throws Exception {
+    AdoptedEtcd cloneTo(Quorate machine, UnmanagedEtcd other) throws Exception {
         copyData(etcd, other);
         assertThat(
                         new ProcessBuilder(
@@ -92,7 +92,7 @@ public final class AdoptedEtcd {
     }
 
     /// Replaces the data of the only member of `other`.
-    static void copyData(ExternalEtcd etcd, ExternalEtcd other) throws Exception {
+    static void copyData(UnmanagedEtcd etcd, UnmanagedEtcd other) throws Exception {
         etcd.member(1).stop();
         other.member(1).stop();
         Directories.delete(other.member(1).dataDirectory());

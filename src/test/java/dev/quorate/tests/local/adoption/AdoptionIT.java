@@ -15,10 +15,10 @@ import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.support.AdoptedRelease;
 import dev.quorate.tests.support.Directories;
-import dev.quorate.tests.support.ExternalEtcd;
-import dev.quorate.tests.support.ExternalEtcd.Transport;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.UnmanagedEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd.Transport;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -59,8 +59,8 @@ class AdoptionIT {
         store = Files.createDirectories(directory.resolve("store"));
     }
 
-    private ExternalEtcd etcd(Transport transport, String... flags) throws IOException {
-        return ExternalEtcd.start(VERSION, directory.resolve("etcd"), 1, transport, flags);
+    private UnmanagedEtcd etcd(Transport transport, String... flags) throws IOException {
+        return UnmanagedEtcd.start(VERSION, directory.resolve("etcd"), 1, transport, flags);
     }
 
     @ParameterizedTest
@@ -109,13 +109,13 @@ class AdoptionIT {
                                     "ETCDCTL_ENDPOINTS",
                                     etcd.urls().getFirst().toString(),
                                     "ETCDCTL_USER",
-                                    "root:" + ExternalEtcd.PASSWORD));
+                                    "root:" + UnmanagedEtcd.PASSWORD));
 
             var run = cli.succeed(adopt(List.of(), store, "-v"));
 
-            assertThat(run.toString()).doesNotContain(ExternalEtcd.PASSWORD);
+            assertThat(run.toString()).doesNotContain(UnmanagedEtcd.PASSWORD);
             var saved = quorate.stateRoot().resolve("clusters/prod/password");
-            assertThat(filesContaining(ExternalEtcd.PASSWORD, quorate.stateRoot(), store))
+            assertThat(filesContaining(UnmanagedEtcd.PASSWORD, quorate.stateRoot(), store))
                     .containsExactly(saved);
             quorate.succeed("etcdctl", "-c", "prod", "--", "put", "key", "changed");
             assertThat(etcd.etcdctl("get", "key")).contains("changed");
@@ -241,7 +241,7 @@ class AdoptionIT {
         }
     }
 
-    private static String addLearner(ExternalEtcd etcd, String peerUrl) throws Exception {
+    private static String addLearner(UnmanagedEtcd etcd, String peerUrl) throws Exception {
         return etcd.etcdctl("member", "add", "new", "--learner", "--peer-urls=" + peerUrl)
                 .replaceAll("(?s)Member +(\\w+) added.*", "$1");
     }
@@ -483,7 +483,7 @@ class AdoptionIT {
     @ValueSource(strings = {"3.4.23", "3.5.35", "3.7.3"})
     void backsUpAndRestoresToAFileWithoutAnyEtcdBinary(String version) throws Exception {
         try (var etcd =
-                ExternalEtcd.start(version, directory.resolve("etcd"), 1, Transport.MUTUAL_TLS)
+                UnmanagedEtcd.start(version, directory.resolve("etcd"), 1, Transport.MUTUAL_TLS)
                         .enableAuth()) {
             etcd.etcdctl("put", "key", "value");
             var cache = directory.resolve("cache");
@@ -521,7 +521,7 @@ class AdoptionIT {
     }
 
     /// Returns the revision, the compaction point, the leases and the alarms.
-    private static List<Object> state(ExternalEtcd etcd) throws Exception {
+    private static List<Object> state(UnmanagedEtcd etcd) throws Exception {
         var header =
                 new JsonMapper().readTree(etcd.etcdctl("get", "key", "-w", "json")).path("header");
         return List.of(
@@ -542,7 +542,7 @@ class AdoptionIT {
         return "grpc_server_started_total\\{grpc_method=\"%s\"[^}]*}".formatted(method);
     }
 
-    private static long metric(ExternalEtcd etcd, String series) throws IOException {
+    private static long metric(UnmanagedEtcd etcd, String series) throws IOException {
         var matcher =
                 Pattern.compile("(?m)^" + series + " (\\d+)$")
                         .matcher(AdoptedEtcd.get(etcd.urls().getFirst() + "/metrics"));

@@ -11,11 +11,11 @@ import dev.quorate.certs.Tls;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
 import dev.quorate.tests.support.Etcdctl;
-import dev.quorate.tests.support.ExternalEtcd;
-import dev.quorate.tests.support.ExternalEtcd.Transport;
+import dev.quorate.tests.support.UnmanagedEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd.Transport;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -53,7 +53,7 @@ class CertificatesMatchEtcdctlIT {
     private static final String CA = "basicConstraints=critical,CA:TRUE";
     private static final String EC = "EC -pkeyopt ec_paramgen_curve:P-256";
 
-    private static ExternalEtcd etcd;
+    private static UnmanagedEtcd etcd;
     private static Path etcdDirectory;
 
     @TempDir Path directory;
@@ -63,7 +63,7 @@ class CertificatesMatchEtcdctlIT {
     @BeforeAll
     static void start(@TempDir Path shared) throws Exception {
         etcdDirectory = shared;
-        etcd = ExternalEtcd.start("3.6.16", shared, 1, Transport.MUTUAL_TLS);
+        etcd = UnmanagedEtcd.start("3.6.16", shared, 1, Transport.MUTUAL_TLS);
     }
 
     @AfterAll
@@ -243,10 +243,11 @@ class CertificatesMatchEtcdctlIT {
         Files.writeString(key, read("server.key").replace("PRIVATE KEY", "EC PRIVATE KEY"));
         var files = new ClientCertificate(directory.resolve("server.crt"), key);
         try (var other =
-                ExternalEtcd.start("3.6.16", directory.resolve("other"), 1, Transport.MUTUAL_TLS)) {
+                UnmanagedEtcd.start(
+                        "3.6.16", directory.resolve("other"), 1, Transport.MUTUAL_TLS)) {
             Files.writeString(other.caFile(), Files.readString(other.caFile()) + read("root.crt"));
             other.restartWith();
-            ExternalSpec spec = spec(other.urls().getFirst(), other.caFile(), files);
+            AdoptedAccess spec = spec(other.urls().getFirst(), other.caFile(), files);
 
             etcdctl(spec);
             assertThat(ConnectionCheck.run(spec, InstantSource.system()).members()).isEqualTo(1);
@@ -307,27 +308,27 @@ class CertificatesMatchEtcdctlIT {
         etcdctl(spec());
     }
 
-    private static void etcdctl(ExternalSpec spec) throws Exception {
+    private static void etcdctl(AdoptedAccess spec) throws Exception {
         etcdctl(spec, "--command-timeout=30s");
     }
 
-    private static void etcdctl(ExternalSpec spec, String timeout) throws Exception {
+    private static void etcdctl(AdoptedAccess spec, String timeout) throws Exception {
         new Etcdctl(etcd.programs(), ClientCredentials.of(spec))
                 .run(Endpoint.of(spec.endpoints().getFirst()), "", "get", "key", timeout);
     }
 
-    private ExternalSpec spec() {
+    private AdoptedAccess spec() {
         var url = URI.create("https://%s:%d".formatted(host, etcd.urls().getFirst().getPort()));
         return spec(url, directory.resolve("root.crt"), client);
     }
 
-    private static ExternalSpec spec(URI url, Path ca, ClientCertificate client) {
-        return new ExternalSpec(
+    private static AdoptedAccess spec(URI url, Path ca, ClientCertificate client) {
+        return new AdoptedAccess(
                 List.of(url),
                 Optional.of(ca),
                 Optional.of(client),
                 Optional.empty(),
-                ExternalSpec.Installation.OTHER);
+                AdoptedAccess.Installation.OTHER);
     }
 
     /// @param middle null for a chain without an intermediate CA

@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.app.adoption.ConnectionCheck;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
-import dev.quorate.manager.spec.ExternalSpec.Login;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
+import dev.quorate.manager.spec.AdoptedAccess.Login;
 import dev.quorate.manager.spec.local.TestPorts;
-import dev.quorate.tests.support.ExternalEtcd;
-import dev.quorate.tests.support.ExternalEtcd.Transport;
+import dev.quorate.tests.support.UnmanagedEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd.Transport;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -40,15 +40,15 @@ class ConnectionCheckIT {
     private static final String VERSION = "3.6.16";
     private static final Instant LONG_AGO = Instant.now().minus(Duration.ofDays(400));
 
-    private static ExternalEtcd mutual;
-    private static ExternalEtcd plain;
+    private static UnmanagedEtcd mutual;
+    private static UnmanagedEtcd plain;
 
     @TempDir Path directory;
 
     @BeforeAll
     static void start(@TempDir Path shared) throws Exception {
-        mutual = ExternalEtcd.start(VERSION, shared.resolve("mutual"), 1, Transport.MUTUAL_TLS);
-        plain = ExternalEtcd.start(VERSION, shared.resolve("plain"), 1, Transport.PLAIN);
+        mutual = UnmanagedEtcd.start(VERSION, shared.resolve("mutual"), 1, Transport.MUTUAL_TLS);
+        plain = UnmanagedEtcd.start(VERSION, shared.resolve("plain"), 1, Transport.PLAIN);
     }
 
     @AfterAll
@@ -57,16 +57,16 @@ class ConnectionCheckIT {
         plain.close();
     }
 
-    private static ConnectionCheck.Result check(ExternalSpec spec) throws InterruptedException {
+    private static ConnectionCheck.Result check(AdoptedAccess spec) throws InterruptedException {
         return ConnectionCheck.run(spec, InstantSource.system());
     }
 
     private static OperatorException assertRefused(
-            ExternalSpec spec, ErrorCode code, String... texts) {
+            AdoptedAccess spec, ErrorCode code, String... texts) {
         var error = catchThrowableOfType(OperatorException.class, () -> check(spec));
         assertThat(error)
                 .hasMessageContainingAll(texts)
-                .hasMessageNotContaining(ExternalEtcd.PASSWORD);
+                .hasMessageNotContaining(UnmanagedEtcd.PASSWORD);
         assertThat(error.code()).as(error.problem()).isEqualTo(code);
         assertThat(error.failure().exitCode())
                 .isEqualTo(code == ErrorCode.CLUSTER_UNREACHABLE ? 10 : 2);
@@ -74,15 +74,15 @@ class ConnectionCheckIT {
         return error;
     }
 
-    private static ExternalSpec at(ExternalSpec spec, Object... urls) {
+    private static AdoptedAccess at(AdoptedAccess spec, Object... urls) {
         var endpoints = Stream.of(urls).map(url -> URI.create(url.toString())).toList();
-        return new ExternalSpec(
+        return new AdoptedAccess(
                 endpoints, spec.caFile(), spec.client(), spec.login(), spec.installation());
     }
 
-    private static ExternalSpec with(
-            ExternalSpec spec, @Nullable Path ca, @Nullable ClientCertificate client) {
-        return new ExternalSpec(
+    private static AdoptedAccess with(
+            AdoptedAccess spec, @Nullable Path ca, @Nullable ClientCertificate client) {
+        return new AdoptedAccess(
                 spec.endpoints(),
                 Optional.ofNullable(ca),
                 Optional.ofNullable(client),
@@ -90,8 +90,8 @@ class ConnectionCheckIT {
                 spec.installation());
     }
 
-    private static ExternalSpec as(ExternalSpec spec, @Nullable Login login) {
-        return new ExternalSpec(
+    private static AdoptedAccess as(AdoptedAccess spec, @Nullable Login login) {
+        return new AdoptedAccess(
                 spec.endpoints(),
                 spec.caFile(),
                 spec.client(),
@@ -99,11 +99,11 @@ class ConnectionCheckIT {
                 spec.installation());
     }
 
-    private static ExternalSpec withKey(Path key) {
+    private static AdoptedAccess withKey(Path key) {
         return with(mutual.spec(), mutual.caFile(), new ClientCertificate(mutual.certFile(), key));
     }
 
-    private static URI url(ExternalEtcd etcd) {
+    private static URI url(UnmanagedEtcd etcd) {
         return etcd.urls().getFirst();
     }
 
@@ -144,7 +144,7 @@ class ConnectionCheckIT {
 
     @Test
     void reportsLowestVersionDefectsUnreachableMembersAndLostQuorum() throws Exception {
-        try (var etcd = ExternalEtcd.start("3.4.23", directory, 3, Transport.SERVER_TLS)) {
+        try (var etcd = UnmanagedEtcd.start("3.4.23", directory, 3, Transport.SERVER_TLS)) {
             etcd.restart(etcd.member(1), "3.5.35");
             var mixed = check(etcd.spec());
             assertThat(mixed.version()).hasToString("3.4.23");
@@ -194,7 +194,7 @@ class ConnectionCheckIT {
 
     @Test
     void refusesHostNameThatIsNotInServerCertificate() throws Exception {
-        try (var etcd = ExternalEtcd.start(VERSION, directory, 1, Transport.SERVER_TLS)) {
+        try (var etcd = UnmanagedEtcd.start(VERSION, directory, 1, Transport.SERVER_TLS)) {
             var other = "https://127.0.0.2:" + TestPorts.free();
             etcd.restartWith("--listen-client-urls=" + url(etcd) + "," + other);
             assertRefused(
@@ -207,7 +207,7 @@ class ConnectionCheckIT {
 
     @Test
     void refusesExpiredServerCertificate() throws Exception {
-        try (var etcd = ExternalEtcd.start(VERSION, directory, 1, Transport.SERVER_TLS)) {
+        try (var etcd = UnmanagedEtcd.start(VERSION, directory, 1, Transport.SERVER_TLS)) {
             etcd.issue("server", "etcd", LONG_AGO);
             assertRefused(
                     etcd.spec(), ErrorCode.CERT_EXPIRED, "the server certificate of", "expired at");
@@ -218,7 +218,7 @@ class ConnectionCheckIT {
     @FieldSource(VERSIONS)
     void refusesMissingOrUntrustedClientCertificate(String version) throws Exception {
         var foreign = mutual.spec().client().orElseThrow();
-        try (var etcd = ExternalEtcd.start(version, directory, 1, Transport.MUTUAL_TLS)) {
+        try (var etcd = UnmanagedEtcd.start(version, directory, 1, Transport.MUTUAL_TLS)) {
             assertRefused(
                     with(etcd.spec(), etcd.caFile(), null),
                     ErrorCode.TLS_FAILED,
@@ -290,12 +290,12 @@ class ConnectionCheckIT {
     @FieldSource(VERSIONS)
     void refusesWrongPasswordMissingUserAndUserWithoutRootRole(String version) throws Exception {
         try (var etcd =
-                ExternalEtcd.start(version, directory, 1, Transport.SERVER_TLS).enableAuth()) {
-            etcd.etcdctl("user", "add", "reader:" + ExternalEtcd.PASSWORD);
+                UnmanagedEtcd.start(version, directory, 1, Transport.SERVER_TLS).enableAuth()) {
+            etcd.etcdctl("user", "add", "reader:" + UnmanagedEtcd.PASSWORD);
             etcd.etcdctl("role", "add", "all");
             etcd.etcdctl("role", "grant-permission", "all", "readwrite", "", "--prefix");
             etcd.etcdctl("user", "grant-role", "reader", "all");
-            var wrong = Files.writeString(directory.resolve("wrong"), ExternalEtcd.PASSWORD + "x");
+            var wrong = Files.writeString(directory.resolve("wrong"), UnmanagedEtcd.PASSWORD + "x");
             var reader = as(etcd.spec(), new Login("reader", etcd.passwordFile()));
 
             assertRefused(
@@ -315,7 +315,7 @@ class ConnectionCheckIT {
     @FieldSource(VERSIONS)
     void usesCommonNameAsUserButStillChecksAGivenPassword(String version) throws Exception {
         try (var etcd =
-                ExternalEtcd.start(version, directory, 1, Transport.MUTUAL_TLS).enableAuth()) {
+                UnmanagedEtcd.start(version, directory, 1, Transport.MUTUAL_TLS).enableAuth()) {
             var byCertificate = as(etcd.spec(), null);
             assertThat(check(byCertificate).members()).isEqualTo(1);
 
@@ -334,7 +334,7 @@ class ConnectionCheckIT {
 
     @Test
     void refusesEndpointsOfTwoClusters() throws Exception {
-        try (var other = ExternalEtcd.start(VERSION, directory, 1, Transport.PLAIN)) {
+        try (var other = UnmanagedEtcd.start(VERSION, directory, 1, Transport.PLAIN)) {
             assertRefused(
                     at(plain.spec(), url(plain), url(other)),
                     ErrorCode.ENDPOINTS_DIFFER,
@@ -350,10 +350,10 @@ class ConnectionCheckIT {
             "--initial-cluster=m1=http://127.0.0.1:1"
         };
         try (var first =
-                        ExternalEtcd.start(
+                        UnmanagedEtcd.start(
                                 VERSION, directory.resolve("a"), 1, Transport.PLAIN, flags);
                 var second =
-                        ExternalEtcd.start(
+                        UnmanagedEtcd.start(
                                 VERSION, directory.resolve("b"), 1, Transport.PLAIN, flags)) {
             var both = at(first.spec(), url(first), url(second));
             assertRefused(

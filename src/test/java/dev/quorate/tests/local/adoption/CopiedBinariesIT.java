@@ -11,8 +11,8 @@ import dev.quorate.manager.host.local.ScratchAccount;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.EtcdTestBinaries;
-import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.InProcessCli;
+import dev.quorate.tests.support.UnmanagedEtcd;
 import dev.quorate.tests.support.hosts.Workstation;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -56,12 +56,12 @@ class CopiedBinariesIT {
                         "PATH", none.toString()));
     }
 
-    private ExternalEtcd startEtcd() throws IOException {
-        return ExternalEtcd.start(
-                ETCD.version(), directory.resolve("etcd"), 1, ExternalEtcd.Transport.PLAIN);
+    private UnmanagedEtcd startEtcd() throws IOException {
+        return UnmanagedEtcd.start(
+                ETCD.version(), directory.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN);
     }
 
-    private static CommandRun adopt(InProcessCli machine, ExternalEtcd etcd) {
+    private static CommandRun adopt(InProcessCli machine, UnmanagedEtcd etcd) {
         return machine.succeed(
                 "cluster", "adopt", "prod", "--endpoints=" + etcd.urls().getFirst(), "--yes");
     }

@@ -7,9 +7,9 @@ import dev.quorate.tests.support.AdoptedRelease;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Directories;
 import dev.quorate.tests.support.EtcdProcess;
-import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -29,9 +29,9 @@ class EmptyReplacementIT {
 
     @TempDir private Path directory;
 
-    private ExternalEtcd start(String name) throws IOException {
-        return ExternalEtcd.start(
-                AdoptedRelease.VERSION, directory.resolve(name), 1, ExternalEtcd.Transport.PLAIN);
+    private UnmanagedEtcd start(String name) throws IOException {
+        return UnmanagedEtcd.start(
+                AdoptedRelease.VERSION, directory.resolve(name), 1, UnmanagedEtcd.Transport.PLAIN);
     }
 
     private static CommandRun run(InProcessCli cli, String command, Object... arguments) {
@@ -46,12 +46,12 @@ class EmptyReplacementIT {
     void oneNewMemberOnAnOldAddressGetsTheRestoreCommandToo() throws Exception {
         Path kit = directory.resolve("prod.kit");
         Path store = Files.createDirectory(directory.resolve("store"));
-        try (ExternalEtcd etcd =
-                ExternalEtcd.start(
+        try (UnmanagedEtcd etcd =
+                UnmanagedEtcd.start(
                         AdoptedRelease.VERSION,
                         directory.resolve("lost"),
                         1,
-                        ExternalEtcd.Transport.PLAIN)) {
+                        UnmanagedEtcd.Transport.PLAIN)) {
             etcd.addMember();
             etcd.addMember();
             etcd.etcdctl("put", "real", "data");
@@ -79,7 +79,7 @@ class EmptyReplacementIT {
     void kitAloneLeadsBackToTheDataOfTheLostCluster() throws Exception {
         Path kit = directory.resolve("prod.kit");
         Path store = Files.createDirectory(directory.resolve("store"));
-        try (ExternalEtcd lost = start("lost")) {
+        try (UnmanagedEtcd lost = start("lost")) {
             lost.etcdctl("put", "real", "data");
             lost.etcdctl("put", "gone", "soon");
             lost.etcdctl("del", "gone");
@@ -101,7 +101,7 @@ class EmptyReplacementIT {
             run(manager, "backup now").expect(0);
         }
         var laptop = new InProcessCli(quorate.stateRoot());
-        try (ExternalEtcd fresh = start("fresh")) {
+        try (UnmanagedEtcd fresh = start("fresh")) {
             // It has more keys and revisions than the lost cluster.
             for (int i = 0; i < 5; i++) {
                 fresh.etcdctl("put", "installer" + i, "value");

@@ -9,12 +9,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.quorate.OperatorException;
 import dev.quorate.app.adoption.ConnectionCheck;
 import dev.quorate.app.adoption.EtcdDiscovery;
-import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
+import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.support.EtcdTestBinaries;
-import dev.quorate.tests.support.ExternalEtcd;
-import dev.quorate.tests.support.ExternalEtcd.Transport;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.UnmanagedEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd.Transport;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -50,7 +50,7 @@ class EtcdDiscoveryIT {
 
     @BeforeAll
     static void issueCertificates(@TempDir Path directory) throws IOException {
-        ExternalEtcd.start(ETCD.version(), directory, 0, Transport.MUTUAL_TLS).close();
+        UnmanagedEtcd.start(ETCD.version(), directory, 0, Transport.MUTUAL_TLS).close();
         pki = directory;
     }
 

@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.tests.support.AgeKeys;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Directories;
-import dev.quorate.tests.support.ExternalEtcd;
-import dev.quorate.tests.support.ExternalEtcd.Transport;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.Relay;
+import dev.quorate.tests.support.UnmanagedEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd.Transport;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -32,8 +32,8 @@ class FalseHistoryIT {
 
     @TempDir private Path directory;
 
-    private ExternalEtcd etcd(String name, String version) throws IOException {
-        return ExternalEtcd.start(version, directory.resolve(name), 1, Transport.PLAIN);
+    private UnmanagedEtcd etcd(String name, String version) throws IOException {
+        return UnmanagedEtcd.start(version, directory.resolve(name), 1, Transport.PLAIN);
     }
 
     private static String text(CommandRun run) {
@@ -276,7 +276,7 @@ class FalseHistoryIT {
         }
     }
 
-    private static long writeLeasesAndDeletions(ExternalEtcd etcd, AdoptedEtcd prod)
+    private static long writeLeasesAndDeletions(UnmanagedEtcd etcd, AdoptedEtcd prod)
             throws Exception {
         var lease = etcd.etcdctl("lease", "grant", "600").split(" ", -1)[1];
         etcd.etcdctl("put", "leased", "", "--lease", lease);

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.tests.support.CommandRun;
-import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -29,13 +29,13 @@ class HostileInputIT {
 
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
     @TempDir private Path directory;
-    private ExternalEtcd etcd;
+    private UnmanagedEtcd etcd;
 
     @BeforeEach
     void start() throws Exception {
         etcd =
-                ExternalEtcd.start(
-                        "3.6.16", directory.resolve("etcd"), 1, ExternalEtcd.Transport.PLAIN);
+                UnmanagedEtcd.start(
+                        "3.6.16", directory.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN);
     }
 
     @AfterEach

@@ -3,9 +3,9 @@ package dev.quorate.tests.local.adoption;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.tests.support.CommandRun;
-import dev.quorate.tests.support.ExternalEtcd;
-import dev.quorate.tests.support.ExternalEtcd.Transport;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.UnmanagedEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd.Transport;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -29,7 +29,7 @@ class MassDeletionExitIT {
     @Test
     void restoresAndAcceptsAChainWhoseBaseHasFewerKeys() throws Exception {
         try (var etcd =
-                ExternalEtcd.start("3.6.16", directory.resolve("etcd"), 1, Transport.PLAIN)) {
+                UnmanagedEtcd.start("3.6.16", directory.resolve("etcd"), 1, Transport.PLAIN)) {
             for (int i = 0; i < 12; i++) {
                 etcd.etcdctl("put", "old/" + i, "value");
             }

@@ -2,9 +2,9 @@ package dev.quorate.tests.local.adoption;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -29,11 +29,11 @@ class OutlookIT {
     @Test
     void warnsInTheLastTenthOfTheCasLifetime() throws Exception {
         try (var etcd =
-                ExternalEtcd.start(
+                UnmanagedEtcd.start(
                         "3.6.16",
                         directory.resolve("etcd"),
                         1,
-                        ExternalEtcd.Transport.MUTUAL_TLS)) {
+                        UnmanagedEtcd.Transport.MUTUAL_TLS)) {
             var prod = new AdoptedEtcd(quorate, etcd, directory);
             assertThat(prod.conditions())
                     .doesNotContain("CaExpiring", "VersionDefect", "VersionUnsupported");
@@ -69,8 +69,8 @@ class OutlookIT {
     @Test
     void anOldVersionIsOnlyANote() throws Exception {
         try (var etcd =
-                ExternalEtcd.start(
-                        "3.4.23", directory.resolve("etcd"), 1, ExternalEtcd.Transport.PLAIN)) {
+                UnmanagedEtcd.start(
+                        "3.4.23", directory.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN)) {
             var prod = new AdoptedEtcd(quorate, etcd, directory);
 
             assertThat(prod.status().expect(0).out())

@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Directories;
-import dev.quorate.tests.support.ExternalEtcd;
-import dev.quorate.tests.support.ExternalEtcd.Transport;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.UnmanagedEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd.Transport;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -31,8 +31,8 @@ class OwnerChangesIT {
 
     @TempDir private Path directory;
 
-    private ExternalEtcd etcd(int members, Transport transport, String... flags) throws Exception {
-        return ExternalEtcd.start(VERSION, directory.resolve("etcd"), members, transport, flags);
+    private UnmanagedEtcd etcd(int members, Transport transport, String... flags) throws Exception {
+        return UnmanagedEtcd.start(VERSION, directory.resolve("etcd"), members, transport, flags);
     }
 
     @Test
@@ -66,7 +66,7 @@ class OwnerChangesIT {
     void usesTheEndpointsThatWorkIfAdvertisedOnesLeadElsewhere() throws Exception {
         try (var etcd = etcd(3, Transport.PLAIN);
                 var other =
-                        ExternalEtcd.start(
+                        UnmanagedEtcd.start(
                                 VERSION, directory.resolve("other"), 1, Transport.PLAIN)) {
             etcd.advertise(etcd.member(1), "http://127.0.0.1:" + TestPorts.free());
             etcd.advertise(etcd.member(2), other.member(1).clientUrl());
@@ -157,7 +157,7 @@ class OwnerChangesIT {
         }
     }
 
-    private int shell(ExternalEtcd etcd, String script) throws Exception {
+    private int shell(UnmanagedEtcd etcd, String script) throws Exception {
         var builder =
                 new ProcessBuilder("sh", "-c", script)
                         .redirectErrorStream(true)
@@ -295,7 +295,7 @@ class OwnerChangesIT {
     }
 
     /// Writes keys that stay, renews another one, and compacts.
-    private static void install(ExternalEtcd etcd, String uid, int renewals) throws Exception {
+    private static void install(UnmanagedEtcd etcd, String uid, int renewals) throws Exception {
         etcd.etcdctl("put", "/ranges", "the same in every installation");
         etcd.etcdctl("put", "/namespaces/default", uid);
         etcd.etcdctl("put", "/namespaces/system", uid);
@@ -377,7 +377,7 @@ class OwnerChangesIT {
     @Test
     void archivesThroughCertificateRenewalAndAnUpgrade() throws Exception {
         try (var etcd =
-                ExternalEtcd.start("3.5.35", directory.resolve("etcd"), 1, Transport.MUTUAL_TLS)) {
+                UnmanagedEtcd.start("3.5.35", directory.resolve("etcd"), 1, Transport.MUTUAL_TLS)) {
             var prod = new AdoptedEtcd(quorate, etcd, directory);
             prod.startDaemon();
             prod.assertArchivesWrites();

@@ -18,8 +18,8 @@ import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.support.EtcdTestBinaries;
 import dev.quorate.tests.support.Etcdctl;
-import dev.quorate.tests.support.ExternalEtcd;
-import dev.quorate.tests.support.ExternalEtcd.Transport;
+import dev.quorate.tests.support.UnmanagedEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd.Transport;
 
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
@@ -108,7 +108,7 @@ class PasswordAndTlsIT {
         }
     }
 
-    private static Clients clients(ExternalEtcd etcd) throws EtcdException {
+    private static Clients clients(UnmanagedEtcd etcd) throws EtcdException {
         return new Clients(etcd.endpoints().getFirst(), etcd.credentials());
     }
 
@@ -117,7 +117,7 @@ class PasswordAndTlsIT {
     void connectsOverEachTransportWithAndWithoutPassword(String version) throws Exception {
         for (var transport : Transport.values()) {
             try (var etcd =
-                    ExternalEtcd.start(
+                    UnmanagedEtcd.start(
                             version, directory.resolve(transport.name()), 1, transport)) {
                 assertAllWork(etcd.endpoints().getFirst(), etcd.credentials());
                 etcd.enableAuth();
@@ -132,7 +132,7 @@ class PasswordAndTlsIT {
     @ParameterizedTest
     @FieldSource("VERSIONS")
     void readsTheStatusOfALearnerWithAPassword(String version) throws Exception {
-        try (var etcd = ExternalEtcd.start(version, directory, 1, Transport.PLAIN).enableAuth();
+        try (var etcd = UnmanagedEtcd.start(version, directory, 1, Transport.PLAIN).enableAuth();
                 var client = new GrpcEtcd(etcd.credentials())) {
             Endpoint voter = etcd.endpoints().getFirst();
             Endpoint learner = etcd.addLearner().endpoint();
@@ -164,7 +164,7 @@ class PasswordAndTlsIT {
         assertThat(directory.resolve("parameters.key")).content().contains("BEGIN EC PARAMETERS");
 
         try (var etcd =
-                ExternalEtcd.start(version, directory.resolve("etcd"), 1, Transport.MUTUAL_TLS)) {
+                UnmanagedEtcd.start(version, directory.resolve("etcd"), 1, Transport.MUTUAL_TLS)) {
             etcd.restartWith("--trusted-ca-file=" + join("both.crt", "clients.crt", "etcd/ca.crt"));
             var endpoint = etcd.endpoints().getFirst();
             for (var name : List.of("pkcs1", "pkcs8", "sec1", "parameters")) {
@@ -195,7 +195,7 @@ class PasswordAndTlsIT {
         OpenSsl.run(directory, "genrsa -out rsa.key 2048");
         var server = OpenSsl.sign(directory, "rsa", "first", "subjectAltName=IP:127.0.0.1");
         try (var etcd =
-                ExternalEtcd.start("3.6.16", directory.resolve("etcd"), 1, Transport.SERVER_TLS)) {
+                UnmanagedEtcd.start("3.6.16", directory.resolve("etcd"), 1, Transport.SERVER_TLS)) {
             Files.write(directory.resolve("etcd/server.crt"), Files.readAllBytes(server));
             Files.write(
                     directory.resolve("etcd/server.key"),
@@ -214,7 +214,7 @@ class PasswordAndTlsIT {
         var hasIpv6 = NetworkInterface.getByInetAddress(InetAddress.ofLiteral("::1")) != null;
         Assumptions.assumeTrue(hasIpv6, "this machine has no IPv6 loopback address");
         try (var etcd =
-                ExternalEtcd.start("3.6.16", directory, 1, Transport.MUTUAL_TLS).enableAuth()) {
+                UnmanagedEtcd.start("3.6.16", directory, 1, Transport.MUTUAL_TLS).enableAuth()) {
             assertAllWork(
                     new Endpoint("localhost", etcd.endpoints().getFirst().port()),
                     etcd.credentials());
@@ -228,7 +228,7 @@ class PasswordAndTlsIT {
     @FieldSource("VERSIONS")
     void logsInAgainAfterSimpleTokenExpires(String version) throws Exception {
         try (var etcd =
-                ExternalEtcd.start(version, directory, 1, Transport.PLAIN, "--auth-token-ttl=2")) {
+                UnmanagedEtcd.start(version, directory, 1, Transport.PLAIN, "--auth-token-ttl=2")) {
             assertSurvivesExpiry(etcd.enableAuth());
         }
     }
@@ -236,7 +236,7 @@ class PasswordAndTlsIT {
     @ParameterizedTest
     @FieldSource("VERSIONS")
     void logsInAgainAfterJwtExpires(String version) throws Exception {
-        try (var etcd = ExternalEtcd.start(version, directory, 1, Transport.PLAIN, jwt("3s"))) {
+        try (var etcd = UnmanagedEtcd.start(version, directory, 1, Transport.PLAIN, jwt("3s"))) {
             assertSurvivesExpiry(etcd.enableAuth());
         }
     }
@@ -247,7 +247,7 @@ class PasswordAndTlsIT {
                 .formatted(directory.resolve("jwt.key"), ttl);
     }
 
-    private static void assertSurvivesExpiry(ExternalEtcd etcd) throws Exception {
+    private static void assertSurvivesExpiry(UnmanagedEtcd etcd) throws Exception {
         try (var clients = clients(etcd)) {
             clients.assertAllWork();
             var next = clients.watches.revision(clients.endpoint, DEADLINE).revision() + 1;
@@ -264,7 +264,7 @@ class PasswordAndTlsIT {
         }
     }
 
-    private static long rejectedTokens(ExternalEtcd etcd) throws Exception {
+    private static long rejectedTokens(UnmanagedEtcd etcd) throws Exception {
         return Files.readAllLines(etcd.member(1).log()).stream()
                 .filter(line -> line.contains("\"msg\":\"invalid auth token\""))
                 .count();
@@ -274,7 +274,7 @@ class PasswordAndTlsIT {
     @FieldSource("VERSIONS")
     void followsChangesToUsersAndPassword(String version) throws Exception {
         try (var etcd =
-                        ExternalEtcd.start(version, directory, 1, Transport.PLAIN, jwt("1h"))
+                        UnmanagedEtcd.start(version, directory, 1, Transport.PLAIN, jwt("1h"))
                                 .enableAuth();
                 var clients = clients(etcd)) {
             clients.assertAllWork();
@@ -294,7 +294,7 @@ class PasswordAndTlsIT {
                             EtcdException.class,
                             e -> assertThat(e.kind()).isEqualTo(EtcdException.Kind.DENIED))
                     .hasMessageContaining("cannot log in as user root")
-                    .hasMessageNotContaining(ExternalEtcd.PASSWORD);
+                    .hasMessageNotContaining(UnmanagedEtcd.PASSWORD);
             Files.writeString(etcd.passwordFile(), "renewed-secret\r\n");
             clients.assertAllWork();
 
@@ -305,7 +305,7 @@ class PasswordAndTlsIT {
 
     @Test
     void logsInOnceForManyCalls() throws Exception {
-        try (var etcd = ExternalEtcd.start("3.6.16", directory, 1, Transport.PLAIN).enableAuth();
+        try (var etcd = UnmanagedEtcd.start("3.6.16", directory, 1, Transport.PLAIN).enableAuth();
                 var client = new GrpcEtcd(etcd.credentials())) {
             var endpoint = etcd.endpoints().getFirst();
             var before = logins(etcd);
@@ -323,7 +323,7 @@ class PasswordAndTlsIT {
         }
     }
 
-    private static long logins(ExternalEtcd etcd) throws Exception {
+    private static long logins(UnmanagedEtcd etcd) throws Exception {
         try (var metrics = etcd.urls().getFirst().resolve("/metrics").toURL().openStream()) {
             return new String(metrics.readAllBytes(), UTF_8)
                     .lines()
@@ -340,7 +340,7 @@ class PasswordAndTlsIT {
     @FieldSource("VERSIONS")
     void followsRestartRestoreAndNewCa(String version) throws Exception {
         try (var etcd =
-                ExternalEtcd.start(version, directory, 1, Transport.MUTUAL_TLS).enableAuth()) {
+                UnmanagedEtcd.start(version, directory, 1, Transport.MUTUAL_TLS).enableAuth()) {
             etcd.issue("client", "unknown", Instant.now());
             try (var clients = clients(etcd)) {
                 clients.assertAllWork();
@@ -360,7 +360,7 @@ class PasswordAndTlsIT {
     @ParameterizedTest
     @FieldSource("VERSIONS")
     void reportsStatusWithoutQuorumIfEtcdAllowsIt(String version) throws Exception {
-        try (var etcd = ExternalEtcd.start(version, directory, 2, Transport.PLAIN).enableAuth();
+        try (var etcd = UnmanagedEtcd.start(version, directory, 2, Transport.PLAIN).enableAuth();
                 var loggedIn = new GrpcEtcd(etcd.credentials());
                 var fresh = new GrpcEtcd(etcd.credentials())) {
             var endpoint = etcd.member(1).endpoint();

@@ -11,13 +11,13 @@ import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.replace.Prerequisite;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.tests.support.AdoptedRelease;
-import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -40,7 +40,7 @@ class PreflightIT {
 
     @Test
     void leavesAnInstallationThatOnlyBacksUpHealthy() throws Exception {
-        try (var etcd = ExternalEtcd.start(VERSION, directory, 1, ExternalEtcd.Transport.PLAIN)) {
+        try (var etcd = UnmanagedEtcd.start(VERSION, directory, 1, UnmanagedEtcd.Transport.PLAIN)) {
             var cluster = new AdoptedEtcd(quorate, etcd, directory);
             assertThat(cluster.status().out())
                     .as("the spec has changed since the adoption")
@@ -94,8 +94,8 @@ class PreflightIT {
 
     @Test
     void refusesABackupWithAuthenticationIfTheSpecHasNoUser() throws Exception {
-        try (var etcd = ExternalEtcd.start(VERSION, directory, 1, ExternalEtcd.Transport.PLAIN)) {
-            ExternalSpec anonymous = etcd.spec();
+        try (var etcd = UnmanagedEtcd.start(VERSION, directory, 1, UnmanagedEtcd.Transport.PLAIN)) {
+            AdoptedAccess anonymous = etcd.spec();
             var _ = new AdoptedEtcd(quorate, etcd.enableAuth(), directory);
             var services = Services.system(quorate.environment(), InstantSource.system());
             try (BackupScope scope =

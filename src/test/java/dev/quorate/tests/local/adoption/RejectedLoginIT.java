@@ -9,10 +9,10 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.ManagedDriver;
-import dev.quorate.restore.external.ExternalSteps;
-import dev.quorate.tests.support.ExternalEtcd;
-import dev.quorate.tests.support.ExternalEtcd.Transport;
+import dev.quorate.restore.adopted.AdoptedSteps;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.UnmanagedEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd.Transport;
 
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,7 +36,7 @@ class RejectedLoginIT {
     @ValueSource(strings = {"3.4.23", "3.6.16"})
     void endsTheWaitForTheMembers(String version) throws Exception {
         try (var etcd =
-                ExternalEtcd.start(version, directory.resolve("etcd"), 1, Transport.PLAIN)
+                UnmanagedEtcd.start(version, directory.resolve("etcd"), 1, Transport.PLAIN)
                         .enableAuth()) {
             quorate.run(
                             AdoptedEtcd.adopt(
@@ -51,7 +51,7 @@ class RejectedLoginIT {
                         new ManagedDriver.Options(
                                 "restore run", "test", WAIT, false, ProgressListener.NONE.steps());
                 var steps =
-                        new ExternalSteps(cluster, options, cluster.clock(), ProgressListener.NONE);
+                        new AdoptedSteps(cluster, options, cluster.clock(), ProgressListener.NONE);
 
                 assertThatThrownBy(() -> steps.awaitMembers(Deadline.after(WAIT)))
                         .hasMessageContainingAll(

@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.Failure;
 import dev.quorate.app.wiring.Ports;
 import dev.quorate.tests.support.CommandRun;
-import dev.quorate.tests.support.ExternalEtcd;
-import dev.quorate.tests.support.ExternalEtcd.Transport;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.UnmanagedEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd.Transport;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,7 +38,7 @@ class SecondAdoptionIT {
 
     @TempDir private Path directory;
     private Path store;
-    private ExternalEtcd etcd;
+    private UnmanagedEtcd etcd;
 
     @BeforeEach
     void start() throws Exception {
@@ -151,7 +151,7 @@ class SecondAdoptionIT {
                 new InProcessCli(
                         quorate.stateRoot(),
                         InstantSource.system(),
-                        Map.of("ETCDCTL_USER", "root:" + ExternalEtcd.PASSWORD));
+                        Map.of("ETCDCTL_USER", "root:" + UnmanagedEtcd.PASSWORD));
         String signer = signer(withPassword.succeed(adopt(List.of("--endpoints", url()), store)));
 
         run("cluster adopt prod --yes --endpoints " + otherUrl()).expect(0);
@@ -177,7 +177,7 @@ class SecondAdoptionIT {
                         .formatted(url(), store, kit))
                 .expect(0);
         String before = Files.readString(kit);
-        try (ExternalEtcd other = startEtcd("other")) {
+        try (UnmanagedEtcd other = startEtcd("other")) {
             var elsewhere = new InProcessCli(directory.resolve("elsewhere"));
             String adopt =
                     "cluster adopt prod --yes --endpoints %s --recovery-kit %s"
@@ -199,7 +199,7 @@ class SecondAdoptionIT {
         prod.startDaemon();
         prod.assertArchivesWrites();
         String before = spec(quorate.stateRoot());
-        try (ExternalEtcd other = startEtcd("other")) {
+        try (UnmanagedEtcd other = startEtcd("other")) {
             String adopt = "cluster adopt prod --yes --endpoints " + other.urls().getFirst();
 
             run(adopt).expectRefusal(7, "another etcd cluster", "--confirm prod");
@@ -316,8 +316,8 @@ class SecondAdoptionIT {
         manager.succeed("cluster", "apply", "-c", "prod", "-f", file.toString(), "--yes");
     }
 
-    private ExternalEtcd startEtcd(String name) throws IOException {
-        return ExternalEtcd.start("3.6.16", directory.resolve(name), 1, Transport.PLAIN);
+    private UnmanagedEtcd startEtcd(String name) throws IOException {
+        return UnmanagedEtcd.start("3.6.16", directory.resolve(name), 1, Transport.PLAIN);
     }
 
     private String url() {

@@ -15,10 +15,10 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.support.AgeKeys;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.EtcdTestBinaries;
-import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.RunningCommand;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -413,15 +413,15 @@ class StatelessDaemonIT {
         }
     }
 
-    private ExternalEtcd startEtcd() throws IOException, InterruptedException {
+    private UnmanagedEtcd startEtcd() throws IOException, InterruptedException {
         var etcd =
-                ExternalEtcd.start(
-                        "3.6.16", directory.resolve("etcd"), 1, ExternalEtcd.Transport.MUTUAL_TLS);
+                UnmanagedEtcd.start(
+                        "3.6.16", directory.resolve("etcd"), 1, UnmanagedEtcd.Transport.MUTUAL_TLS);
         mount(etcd.enableAuth());
         return etcd;
     }
 
-    private void mount(ExternalEtcd etcd) throws IOException {
+    private void mount(UnmanagedEtcd etcd) throws IOException {
         mount(
                 directory.resolve("key.pem"),
                 etcd.caFile(),
@@ -451,7 +451,7 @@ class StatelessDaemonIT {
         DurableFiles.deleteTree(previous);
     }
 
-    private void writeSpec(ExternalEtcd etcd, String more) throws IOException {
+    private void writeSpec(UnmanagedEtcd etcd, String more) throws IOException {
         writeSpec(
                 """
                 endpoints: ["%s"], tls: {caFile: %s, certFile: %s, keyFile: %s}, \
@@ -494,7 +494,7 @@ class StatelessDaemonIT {
         return directory.resolve(name).toString();
     }
 
-    private static long put(ExternalEtcd etcd) throws IOException, InterruptedException {
+    private static long put(UnmanagedEtcd etcd) throws IOException, InterruptedException {
         return JSON.readTree(etcd.etcdctl("put", "key", "value", "-w", "json"))
                 .at("/header/revision")
                 .asLong();

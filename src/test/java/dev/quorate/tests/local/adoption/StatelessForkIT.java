@@ -5,10 +5,10 @@ import static dev.quorate.tests.local.adoption.AdoptedEtcd.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.spec.local.TestPorts;
-import dev.quorate.tests.support.ExternalEtcd;
-import dev.quorate.tests.support.ExternalEtcd.Transport;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.RunningCommand;
+import dev.quorate.tests.support.UnmanagedEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd.Transport;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -32,8 +32,8 @@ class StatelessForkIT {
 
     @Test
     void printedChoiceRestoresTheRealCluster() throws Exception {
-        try (ExternalEtcd etcd = etcd("original");
-                ExternalEtcd copy = etcd("clone")) {
+        try (UnmanagedEtcd etcd = etcd("original");
+                UnmanagedEtcd copy = etcd("clone")) {
             Files.createDirectory(directory.resolve("store"));
             firstPod.succeed("certs", "signing-key", "--to-file", key());
             AdoptedEtcd first = AdoptedEtcd.ofPod(firstPod, etcd, directory);
@@ -70,7 +70,7 @@ class StatelessForkIT {
 
     /// The pods take turns, so that the clone keeps the first lineage and the real cluster leaves
     /// it.
-    private void fork(AdoptedEtcd real, ExternalEtcd etcd, AdoptedEtcd clone, ExternalEtcd copy)
+    private void fork(AdoptedEtcd real, UnmanagedEtcd etcd, AdoptedEtcd clone, UnmanagedEtcd copy)
             throws Exception {
         RunningCommand daemon = startDaemon(firstPod, etcd);
         real.awaitArchived(2);
@@ -90,15 +90,15 @@ class StatelessForkIT {
         daemon.kill();
     }
 
-    private ExternalEtcd etcd(String name) throws IOException {
-        return ExternalEtcd.start("3.6.16", directory.resolve(name), 1, Transport.PLAIN);
+    private UnmanagedEtcd etcd(String name) throws IOException {
+        return UnmanagedEtcd.start("3.6.16", directory.resolve(name), 1, Transport.PLAIN);
     }
 
     private String key() {
         return directory.resolve("key.pem").toString();
     }
 
-    private RunningCommand startDaemon(Quorate pod, ExternalEtcd etcd) throws IOException {
+    private RunningCommand startDaemon(Quorate pod, UnmanagedEtcd etcd) throws IOException {
         Path spec = Files.createTempFile(directory, "prod", ".yaml");
         Files.writeString(
                 spec,

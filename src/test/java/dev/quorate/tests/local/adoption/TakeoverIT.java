@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.tests.support.CommandRun;
-import dev.quorate.tests.support.ExternalEtcd;
-import dev.quorate.tests.support.ExternalEtcd.Transport;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.StateEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd.Transport;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -48,12 +48,12 @@ class TakeoverIT {
     @TempDir private Path directory;
 
     private Path store;
-    private ExternalEtcd etcd;
+    private UnmanagedEtcd etcd;
 
     @BeforeEach
     void start() throws Exception {
         store = Files.createDirectories(directory.resolve("store"));
-        etcd = ExternalEtcd.start("3.6.16", directory.resolve("etcd"), 1, Transport.PLAIN);
+        etcd = UnmanagedEtcd.start("3.6.16", directory.resolve("etcd"), 1, Transport.PLAIN);
         etcd.etcdctl("put", "key", "first");
     }
 

@@ -15,7 +15,7 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.tests.support.EtcdProcess;
 import dev.quorate.tests.support.EtcdTestBinaries;
-import dev.quorate.tests.support.ExternalEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,7 +53,8 @@ class LogHeaderIT {
     @MethodSource("versions")
     void equalsTheStartOfAJoinedMembersLogAndJoinsDespiteBootstrapFlags(String version)
             throws Exception {
-        try (var cluster = ExternalEtcd.start(version, directory, 1, ExternalEtcd.Transport.PLAIN);
+        try (var cluster =
+                        UnmanagedEtcd.start(version, directory, 1, UnmanagedEtcd.Transport.PLAIN);
                 var etcd = new GrpcEtcd(cluster.credentials())) {
             cluster.etcdctl("put", "config", "kept");
             EtcdProcess first = cluster.member(1);

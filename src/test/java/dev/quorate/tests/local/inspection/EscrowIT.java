@@ -9,11 +9,11 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.hosts.servers.Fleet;
 import dev.quorate.tests.support.CommandRun;
-import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.MemberProcess;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.S3Server;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -237,11 +237,11 @@ class EscrowIT {
     @Test
     void recoversTrustedAdoptedClustersAndListsOthers() throws Exception {
         try (var etcd =
-                ExternalEtcd.start(
+                UnmanagedEtcd.start(
                         "3.6.16",
                         Files.createDirectory(root.resolve("etcd")),
                         1,
-                        ExternalEtcd.Transport.MUTUAL_TLS)) {
+                        UnmanagedEtcd.Transport.MUTUAL_TLS)) {
             var adopt =
                     "%s --store file://%s --yes"
                             .formatted(String.join(" ", etcd.adoptFlags()), store);

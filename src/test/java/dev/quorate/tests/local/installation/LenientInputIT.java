@@ -3,10 +3,10 @@ package dev.quorate.tests.local.installation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.tests.support.CommandRun;
-import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.S3Server;
 import dev.quorate.tests.support.ServerCertificate;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -33,7 +33,7 @@ class LenientInputIT {
                 "QUORATE_JAVA_OPTS=-Djdk.net.hosts.file=%s AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s"
                         .formatted(hosts, S3Server.ACCESS_KEY_ID, S3Server.SECRET_ACCESS_KEY);
         Path buckets = Files.createDirectory(directory.resolve("s3"));
-        try (var etcd = start(ExternalEtcd.Transport.SERVER_TLS);
+        try (var etcd = start(UnmanagedEtcd.Transport.SERVER_TLS);
                 var s3 = S3Server.startWithTls(buckets, "127.0.0.1", certificate)) {
             etcd.issue("server", "etcd", Instant.now(), "etcd_1.2b", "etcd.test");
             s3.createBucket("Etcd_Backups");
@@ -60,7 +60,7 @@ class LenientInputIT {
 
     @Test
     void readsKeysFilesAndVariablesAsUtf8InEveryLocale() throws Exception {
-        try (var etcd = start(ExternalEtcd.Transport.PLAIN)) {
+        try (var etcd = start(UnmanagedEtcd.Transport.PLAIN)) {
             shell(
                     "%s --endpoints %s put /配置/a value"
                             .formatted(etcd.programs().etcdctl(), etcd.urls().getFirst()));
@@ -101,8 +101,8 @@ class LenientInputIT {
                 .contains("the variable QUORATE_HOME is not valid UTF-8");
     }
 
-    private ExternalEtcd start(ExternalEtcd.Transport transport) throws Exception {
-        return ExternalEtcd.start("3.6.16", directory.resolve("etcd"), 1, transport);
+    private UnmanagedEtcd start(UnmanagedEtcd.Transport transport) throws Exception {
+        return UnmanagedEtcd.start("3.6.16", directory.resolve("etcd"), 1, transport);
     }
 
     /// Passes the text in a file, so that the locale of this JVM does not matter.

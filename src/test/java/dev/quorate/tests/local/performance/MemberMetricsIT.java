@@ -11,8 +11,8 @@ import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.spec.value.ClusterVersion;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
-import dev.quorate.tests.support.ExternalEtcd;
-import dev.quorate.tests.support.ExternalEtcd.Transport;
+import dev.quorate.tests.support.UnmanagedEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd.Transport;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,7 +34,7 @@ class MemberMetricsIT {
     @ParameterizedTest
     @FieldSource("dev.quorate.tests.support.EtcdTestBinaries#SUPPORTED")
     void readsEveryFigureAndNoticesARestart(String version) throws Exception {
-        try (var cluster = ExternalEtcd.start(version, directory, 2, Transport.MUTUAL_TLS);
+        try (var cluster = UnmanagedEtcd.start(version, directory, 2, Transport.MUTUAL_TLS);
                 var etcd = new GrpcEtcd(cluster.enableAuth().credentials())) {
             Endpoint endpoint = cluster.endpoints().getFirst();
             MemberId own = etcd.probe(endpoint, TIMEOUT).status().orElseThrow().member();
@@ -78,7 +78,7 @@ class MemberMetricsIT {
 
     @Test
     void countsAWriteThatFindsNoQuorumAsAFailedProposal() throws Exception {
-        try (var cluster = ExternalEtcd.start("3.5.35", directory, 2, Transport.PLAIN);
+        try (var cluster = UnmanagedEtcd.start("3.5.35", directory, 2, Transport.PLAIN);
                 var etcd = new GrpcEtcd(cluster.credentials())) {
             Endpoint survivor = cluster.endpoints().getFirst();
             MemberMetrics before = etcd.metrics(survivor, TIMEOUT);
@@ -99,7 +99,7 @@ class MemberMetricsIT {
     @ParameterizedTest
     @EnumSource(names = {"PLAIN", "SERVER_TLS"})
     void needsNoClientCertificate(Transport transport) throws Exception {
-        try (var cluster = ExternalEtcd.start("3.7.3", directory, 1, transport);
+        try (var cluster = UnmanagedEtcd.start("3.7.3", directory, 1, transport);
                 var etcd = new GrpcEtcd(cluster.enableAuth().credentials())) {
             assertThat(etcd.metrics(cluster.endpoints().getFirst(), TIMEOUT).quotaBytes())
                     .isPresent();

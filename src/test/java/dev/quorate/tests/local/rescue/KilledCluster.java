@@ -8,7 +8,7 @@ import dev.quorate.manager.etcd.proto.HashRequest;
 import dev.quorate.manager.etcd.proto.MaintenanceGrpc;
 import dev.quorate.tests.support.Directories;
 import dev.quorate.tests.support.EtcdProcess;
-import dev.quorate.tests.support.ExternalEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -75,11 +75,11 @@ record KilledCluster(
                         : List.of("--election-timeout=3000"));
         var history = new KeyHistory();
         try (var etcd =
-                ExternalEtcd.start(
+                UnmanagedEtcd.start(
                         version,
                         root.resolve("running"),
                         members,
-                        ExternalEtcd.Transport.PLAIN,
+                        UnmanagedEtcd.Transport.PLAIN,
                         flags.toArray(String[]::new))) {
             var channel = connect(etcd.member(1));
             try {
@@ -105,7 +105,7 @@ record KilledCluster(
     }
 
     private static void writeAndKill(
-            Workload workload, ExternalEtcd etcd, ManagedChannel channel, KeyHistory history)
+            Workload workload, UnmanagedEtcd etcd, ManagedChannel channel, KeyHistory history)
             throws Exception {
         var writer = new LoadWriter(channel, history, workload);
         var young = workload == Workload.YOUNG;
@@ -161,7 +161,7 @@ record KilledCluster(
         etcd.members().forEach(EtcdProcess::kill);
     }
 
-    private static void restart(ExternalEtcd etcd, ManagedChannel channel, KeyHistory history)
+    private static void restart(UnmanagedEtcd etcd, ManagedChannel channel, KeyHistory history)
             throws IOException {
         etcd.restartWith();
         channel.resetConnectBackoff();

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.quorate.tests.support.EtcdTestBinaries;
-import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.PlainMember;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -238,12 +238,12 @@ class RescueCommandIT {
         }
     }
 
-    private ExternalEtcd start() throws Exception {
-        return ExternalEtcd.start(
+    private UnmanagedEtcd start() throws Exception {
+        return UnmanagedEtcd.start(
                 VERSION,
                 scratch.resolve("etcd"),
                 1,
-                ExternalEtcd.Transport.PLAIN,
+                UnmanagedEtcd.Transport.PLAIN,
                 "--heartbeat-interval=20",
                 "--election-timeout=200");
     }

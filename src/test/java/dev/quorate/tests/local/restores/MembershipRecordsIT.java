@@ -20,7 +20,7 @@ import dev.quorate.restore.install.EtcdutlRestore;
 import dev.quorate.restore.install.RestoreTool.Input;
 import dev.quorate.tests.support.Directories;
 import dev.quorate.tests.support.EtcdProcess;
-import dev.quorate.tests.support.ExternalEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,7 +43,7 @@ class MembershipRecordsIT {
     @ParameterizedTest
     @FieldSource("dev.quorate.tests.support.EtcdTestBinaries#SUPPORTED")
     void dataEqualsTheFullOutputOfTheRestoreTool(String version) throws Exception {
-        try (var etcd = ExternalEtcd.start(version, directory, 1, ExternalEtcd.Transport.PLAIN)) {
+        try (var etcd = UnmanagedEtcd.start(version, directory, 1, UnmanagedEtcd.Transport.PLAIN)) {
             Path rebuilt = rebuild(snapshotWithHistory(etcd));
             EtcdProcess member = etcd.member(1);
             member.kill();
@@ -88,7 +88,7 @@ class MembershipRecordsIT {
     }
 
     /// The membership is too large for an inline bucket, and has a removed member.
-    private Path snapshotWithHistory(ExternalEtcd etcd) throws Exception {
+    private Path snapshotWithHistory(UnmanagedEtcd etcd) throws Exception {
         String added =
                 etcd.etcdctl("member", "add", "old", "--learner", "--peer-urls=http://127.0.0.1:3");
         etcd.etcdctl("member", "remove", added.strip().split("\\s+")[1]);

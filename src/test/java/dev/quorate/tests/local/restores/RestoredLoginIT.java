@@ -19,8 +19,8 @@ import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.tests.local.adoption.AdoptedEtcd;
 import dev.quorate.tests.support.Etcdctl;
-import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -46,7 +46,7 @@ class RestoredLoginIT {
     @TempDir private Path directory;
 
     private final List<String> warnings = new ArrayList<>();
-    private ExternalEtcd etcd;
+    private UnmanagedEtcd etcd;
     private Cluster cluster;
     private Manifest backup;
     private Path snapshot;
@@ -82,7 +82,7 @@ class RestoredLoginIT {
                                         .contains(etcd.passwordFile().toString()))
                 .hasMessageContaining("has another password for user root");
 
-        Files.writeString(etcd.passwordFile(), ExternalEtcd.PASSWORD);
+        Files.writeString(etcd.passwordFile(), UnmanagedEtcd.PASSWORD);
         cluster.close();
         cluster = services().clusters().open("prod");
         RestoredLogin.Planned planned = plan(/* continued= */ false);
@@ -161,8 +161,8 @@ class RestoredLoginIT {
         assertQuorateCanVerify();
     }
 
-    private ExternalEtcd start(String version) throws Exception {
-        etcd = ExternalEtcd.start(version, directory, 1, ExternalEtcd.Transport.PLAIN);
+    private UnmanagedEtcd start(String version) throws Exception {
+        etcd = UnmanagedEtcd.start(version, directory, 1, UnmanagedEtcd.Transport.PLAIN);
         return etcd;
     }
 

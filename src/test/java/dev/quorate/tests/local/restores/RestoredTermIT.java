@@ -15,8 +15,8 @@ import dev.quorate.restore.install.EtcdutlRestore;
 import dev.quorate.tests.support.CreatedCluster;
 import dev.quorate.tests.support.Directories;
 import dev.quorate.tests.support.EtcdProcess;
-import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -46,11 +46,11 @@ class RestoredTermIT {
     void membersWithTheSameIdsStartInAHigherTermAndOutvoteAnOldMember(
             String version, @TempDir Path directory) throws Exception {
         try (var etcd =
-                ExternalEtcd.start(
+                UnmanagedEtcd.start(
                         version,
                         directory,
                         3,
-                        ExternalEtcd.Transport.PLAIN,
+                        UnmanagedEtcd.Transport.PLAIN,
                         "--initial-cluster-token=" + TOKEN)) {
             Path snapshot = directory.resolve("snapshot.db");
             etcd.etcdctl("put", "config", "good");
@@ -110,7 +110,7 @@ class RestoredTermIT {
         return cluster.status().path("members").path(0).path("raftTerm").asLong();
     }
 
-    private static void electUntilTerm(ExternalEtcd etcd, long term) throws Exception {
+    private static void electUntilTerm(UnmanagedEtcd etcd, long term) throws Exception {
         List<String> urls = etcd.members().stream().map(EtcdProcess::clientUrl).toList();
         while (header(etcd, etcd.member(1)).path("raft_term").asLong() < term) {
             for (String line : etcd.etcdctl("member", "list").lines().toList()) {
@@ -121,7 +121,7 @@ class RestoredTermIT {
     }
 
     /// Keeps the token, as the drivers of adopted clusters do.
-    private static void restore(ExternalEtcd etcd, Path snapshot, Path work)
+    private static void restore(UnmanagedEtcd etcd, Path snapshot, Path work)
             throws IOException, InterruptedException {
         List<EtcdProcess> members = etcd.members();
         var formed =
@@ -153,14 +153,14 @@ class RestoredTermIT {
         return member.dataDirectory().resolveSibling(member.name() + ".old");
     }
 
-    private static JsonNode header(ExternalEtcd etcd, EtcdProcess member)
+    private static JsonNode header(UnmanagedEtcd etcd, EtcdProcess member)
             throws IOException, InterruptedException {
         return new JsonMapper()
                 .readTree(etcd.etcdctl(member, "get", "config", "-w", "json"))
                 .path("header");
     }
 
-    private static String awaitValue(ExternalEtcd etcd, EtcdProcess member) {
+    private static String awaitValue(UnmanagedEtcd etcd, EtcdProcess member) {
         return await("a linearizable read from " + member.name())
                 .atMost(DEADLINE)
                 .ignoreExceptionsInstanceOf(IllegalStateException.class)

@@ -15,10 +15,10 @@ import dev.quorate.tests.support.CreatedCluster;
 import dev.quorate.tests.support.Directories;
 import dev.quorate.tests.support.EtcdProcess;
 import dev.quorate.tests.support.EtcdTestBinaries;
-import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.RunningCommand;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -55,11 +55,11 @@ class V2KeysIT {
     void adoptionAndStatusReportTheKeysUntilTheyAreDeleted(String version, @TempDir Path directory)
             throws Exception {
         try (var etcd =
-                ExternalEtcd.start(
+                UnmanagedEtcd.start(
                         version,
                         directory,
                         1,
-                        ExternalEtcd.Transport.MUTUAL_TLS,
+                        UnmanagedEtcd.Transport.MUTUAL_TLS,
                         "--enable-v2=true")) {
             var v2 = new V2Client(etcd.programs(), etcd.endpoints().getFirst(), etcd.credentials());
             v2.run("set", "/coreos.com/network", "config");
@@ -94,11 +94,11 @@ class V2KeysIT {
     @Test
     void nodeThatStartsEmptyDoesNotHideTheKeys(@TempDir Path directory) throws Exception {
         try (var etcd =
-                ExternalEtcd.start(
+                UnmanagedEtcd.start(
                         "3.5.35",
                         directory,
                         3,
-                        ExternalEtcd.Transport.MUTUAL_TLS,
+                        UnmanagedEtcd.Transport.MUTUAL_TLS,
                         "--enable-v2=true")) {
             run("cluster adopt prod --yes " + String.join(" ", etcd.adoptFlags())).expect(0);
             assertThat(conditions()).doesNotContain("V2Keys");

@@ -11,7 +11,7 @@ import dev.quorate.app.wiring.Services;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.StateStore.Durability;
-import dev.quorate.tests.support.ExternalEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.Test;
 
@@ -66,8 +66,8 @@ class CachedEtcdStateStoreIT extends EtcdStateContract {
     @Test
     void keepsLockAndCacheWhileOneMemberHangs() throws Exception {
         try (var three =
-                ExternalEtcd.start(
-                        "3.6.16", directory.resolve("etcd"), 3, ExternalEtcd.Transport.PLAIN)) {
+                UnmanagedEtcd.start(
+                        "3.6.16", directory.resolve("etcd"), 3, UnmanagedEtcd.Transport.PLAIN)) {
             var addresses = three.endpoints().stream().map(Object::toString).toList();
             var services =
                     Services.system(
@@ -115,11 +115,11 @@ class CachedEtcdStateStoreIT extends EtcdStateContract {
     @Test
     void reportsFullDatabase() throws Exception {
         try (var small =
-                ExternalEtcd.start(
+                UnmanagedEtcd.start(
                         "3.6.16",
                         directory.resolve("etcd"),
                         1,
-                        ExternalEtcd.Transport.PLAIN,
+                        UnmanagedEtcd.Transport.PLAIN,
                         "--quota-backend-bytes=500000")) {
             var services =
                     Services.system(

@@ -17,14 +17,14 @@ import dev.quorate.tests.local.repair.DaemonTestCluster;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.CreatedCluster;
 import dev.quorate.tests.support.Etcdctl;
-import dev.quorate.tests.support.ExternalEtcd;
-import dev.quorate.tests.support.ExternalEtcd.Transport;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.RecordingWriter;
 import dev.quorate.tests.support.Relay;
 import dev.quorate.tests.support.RunningCommand;
 import dev.quorate.tests.support.StateEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd.Transport;
 
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -62,7 +62,7 @@ class SharedDaemonsIT {
 
     @TempDir private Path directory;
 
-    private final List<ExternalEtcd> clusters = new ArrayList<>();
+    private final List<UnmanagedEtcd> clusters = new ArrayList<>();
     private final List<RunningCommand> daemons = new ArrayList<>();
     private final int secondPort = TestPorts.free();
     private StateEtcd state;
@@ -87,7 +87,7 @@ class SharedDaemonsIT {
         }
         first.remove();
         second.remove();
-        clusters.forEach(ExternalEtcd::close);
+        clusters.forEach(UnmanagedEtcd::close);
     }
 
     @Test
@@ -159,7 +159,8 @@ class SharedDaemonsIT {
 
     @Test
     void pausedDaemonLeavesTheClusterAndItsAlertsToItsSuccessor() throws Exception {
-        var etcd = ExternalEtcd.start(Fleet.VERSION, directory.resolve("prod"), 3, Transport.PLAIN);
+        var etcd =
+                UnmanagedEtcd.start(Fleet.VERSION, directory.resolve("prod"), 3, Transport.PLAIN);
         clusters.add(etcd);
         var prod = new AdoptedEtcd(first, etcd, directory);
         try (var receiver = new Receiver();
@@ -650,8 +651,8 @@ class SharedDaemonsIT {
                 .isEmpty();
     }
 
-    private ExternalEtcd etcd(String name, Transport transport) throws IOException {
-        clusters.add(ExternalEtcd.start(Fleet.VERSION, directory.resolve(name), 1, transport));
+    private UnmanagedEtcd etcd(String name, Transport transport) throws IOException {
+        clusters.add(UnmanagedEtcd.start(Fleet.VERSION, directory.resolve(name), 1, transport));
         return clusters.getLast();
     }
 

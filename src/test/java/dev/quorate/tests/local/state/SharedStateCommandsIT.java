@@ -21,10 +21,10 @@ import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.local.adoption.AdoptedEtcd;
-import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.StateEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -50,7 +50,7 @@ import java.util.Optional;
 class SharedStateCommandsIT {
     @TempDir private static Path servers;
     private static StateEtcd state;
-    private static ExternalEtcd etcd;
+    private static UnmanagedEtcd etcd;
 
     @TempDir private Path directory;
 
@@ -58,8 +58,8 @@ class SharedStateCommandsIT {
     static void startServers() throws Exception {
         state = StateEtcd.start(servers.resolve("state"));
         etcd =
-                ExternalEtcd.start(
-                                "3.6.16", servers.resolve("prod"), 1, ExternalEtcd.Transport.PLAIN)
+                UnmanagedEtcd.start(
+                                "3.6.16", servers.resolve("prod"), 1, UnmanagedEtcd.Transport.PLAIN)
                         .enableAuth();
         etcd.etcdctl("put", "key", "value");
     }
@@ -73,7 +73,7 @@ class SharedStateCommandsIT {
     private InProcessCli machine(String name, Map<String, String> variables) {
         var all = new HashMap<>(variables);
         if (name.equals("a")) {
-            all.put("ETCDCTL_USER", "root:" + ExternalEtcd.PASSWORD);
+            all.put("ETCDCTL_USER", "root:" + UnmanagedEtcd.PASSWORD);
         }
         return new InProcessCli(directory.resolve(name), InstantSource.system(), all);
     }
@@ -148,7 +148,7 @@ class SharedStateCommandsIT {
         a.succeed("backup", "verify", "-c", "prod", "--identity", state.identity().toString());
         assertThat(state.etcd().etcdctl("get", "--prefix", "/shared/", "-w", "fields"))
                 .contains("clusters/prod/password")
-                .doesNotContain(ExternalEtcd.PASSWORD, "PRIVATE KEY");
+                .doesNotContain(UnmanagedEtcd.PASSWORD, "PRIVATE KEY");
 
         b.succeed("dr", "drill", "-c", "prod", "--identity", state.identity().toString());
         assertThat(b.succeed("cluster", "history", "prod", "-o", "wide").out())

@@ -3,9 +3,9 @@ package dev.quorate.tests.local.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -43,8 +43,8 @@ class StateClusterIT {
                                         .toString());
         var shared = Quorate.forTheClass(variables);
         try (var etcd =
-                ExternalEtcd.start(
-                        "3.6.16", directory.resolve("etcd"), 1, ExternalEtcd.Transport.PLAIN)) {
+                UnmanagedEtcd.start(
+                        "3.6.16", directory.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN)) {
             var store = "file://" + Files.createDirectory(directory.resolve("backups"));
             for (var name : List.of("attacked", "other")) {
                 shared.succeed(

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.support.AgeKeys;
 import dev.quorate.tests.support.CommandRun;
-import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.FaultyProxy;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.S3Server;
 import dev.quorate.tests.support.ServerCertificate;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -302,8 +302,8 @@ class S3EnvironmentIT {
         Path kit = work.resolve("prod.kit");
         try (var gateway = S3Server.startBelow(work.resolve("s3"), "/storage/v1");
                 var etcd =
-                        ExternalEtcd.start(
-                                "3.6.16", work.resolve("etcd"), 1, ExternalEtcd.Transport.PLAIN)) {
+                        UnmanagedEtcd.start(
+                                "3.6.16", work.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN)) {
             gateway.createBucket("backups");
             String url = gateway.endpoint() + "/storage/v1";
             etcd.etcdctl("put", "key", "value");
@@ -424,8 +424,8 @@ class S3EnvironmentIT {
         String variables = KEYS + trust + "AWS_PROFILE=lost AWS_ENDPOINT_URL=" + tls.endpoint();
         String output;
         try (var etcd =
-                ExternalEtcd.start(
-                        "3.6.16", work.resolve("etcd"), 1, ExternalEtcd.Transport.PLAIN)) {
+                UnmanagedEtcd.start(
+                        "3.6.16", work.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN)) {
             etcd.etcdctl("put", "key", "value");
             output =
                     run(
@@ -463,8 +463,8 @@ class S3EnvironmentIT {
     void storesTheEnvironmentsEndpointForBothStoresOfASpecFile(@TempDir Path work)
             throws Exception {
         try (var etcd =
-                ExternalEtcd.start(
-                        "3.6.16", work.resolve("etcd"), 1, ExternalEtcd.Transport.PLAIN)) {
+                UnmanagedEtcd.start(
+                        "3.6.16", work.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN)) {
             Path file =
                     Files.writeString(
                             work.resolve("prod.yaml"),

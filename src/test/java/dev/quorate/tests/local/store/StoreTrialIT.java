@@ -16,12 +16,12 @@ import dev.quorate.manager.spec.value.S3Address;
 import dev.quorate.manager.spec.value.S3Options;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.support.CommandRun;
-import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.FaultyProxy;
 import dev.quorate.tests.support.FaultyProxy.Action;
 import dev.quorate.tests.support.FaultyProxy.Request;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.S3Server;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -194,8 +194,8 @@ class StoreTrialIT {
             throws Exception {
         proxy.setBehavior(StoreTrialIT::demandAes256);
         try (var etcd =
-                ExternalEtcd.start(
-                        "3.6.16", directory.resolve("etcd"), 1, ExternalEtcd.Transport.PLAIN)) {
+                UnmanagedEtcd.start(
+                        "3.6.16", directory.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN)) {
             var adopt = new ArrayList<>(List.of("cluster", "adopt", "-c", "prod", "--yes"));
             adopt.addAll(etcd.adoptFlags());
             adopt.addAll(address().arguments());

@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.tests.support.AdjustableClock;
 import dev.quorate.tests.support.CommandRun;
-import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.FaultyProxy;
 import dev.quorate.tests.support.FaultyProxy.Action;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.S3Server;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -44,7 +44,7 @@ class UnreliableBoundariesIT {
     @TempDir private static Path root;
     private static S3Server server;
     private static FaultyProxy proxy;
-    private static ExternalEtcd etcd;
+    private static UnmanagedEtcd etcd;
 
     private String name = "";
 
@@ -53,7 +53,9 @@ class UnreliableBoundariesIT {
         server = S3Server.startWithoutSignatures(root.resolve("s3"));
         server.createBucket("backups");
         proxy = FaultyProxy.inFrontOf(server.endpoint());
-        etcd = ExternalEtcd.start("3.6.16", root.resolve("etcd"), 1, ExternalEtcd.Transport.PLAIN);
+        etcd =
+                UnmanagedEtcd.start(
+                        "3.6.16", root.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN);
     }
 
     @AfterAll

@@ -8,7 +8,7 @@ import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.support.AdoptedRelease;
 import dev.quorate.tests.support.EtcdTestBinaries;
-import dev.quorate.tests.support.ExternalEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -30,11 +30,11 @@ public final class ControlPlane implements AutoCloseable {
 
     private final Path programs;
     private final Path directory;
-    private final ExternalEtcd etcd;
+    private final UnmanagedEtcd etcd;
     private final List<Process> processes = new CopyOnWriteArrayList<>();
     private final Thread atExit = new Thread(this::kill);
 
-    private ControlPlane(Path programs, Path directory, ExternalEtcd etcd) {
+    private ControlPlane(Path programs, Path directory, UnmanagedEtcd etcd) {
         this.programs = programs;
         this.directory = directory;
         this.etcd = etcd;
@@ -53,8 +53,8 @@ public final class ControlPlane implements AutoCloseable {
                         Map.of("ETCD_BIN", EtcdTestBinaries.of(version).directory().toString()));
         var programs = Path.of(script.succeed("programs").out().strip());
         var etcd =
-                ExternalEtcd.start(
-                        version, directory.resolve("etcd"), 1, ExternalEtcd.Transport.PLAIN);
+                UnmanagedEtcd.start(
+                        version, directory.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN);
         var plane = new ControlPlane(programs, directory.toAbsolutePath(), etcd);
         Runtime.getRuntime().addShutdownHook(plane.atExit);
         try {
@@ -66,7 +66,7 @@ public final class ControlPlane implements AutoCloseable {
         }
     }
 
-    public ExternalEtcd etcd() {
+    public UnmanagedEtcd etcd() {
         return etcd;
     }
 

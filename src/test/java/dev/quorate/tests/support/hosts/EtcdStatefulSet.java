@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
-import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
-import dev.quorate.manager.spec.ExternalSpec.Login;
+import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
+import dev.quorate.manager.spec.AdoptedAccess.Login;
 import dev.quorate.tests.support.AdoptedRelease;
 import dev.quorate.tests.support.EtcdTestBinaries;
 import dev.quorate.tests.support.Etcdctl;

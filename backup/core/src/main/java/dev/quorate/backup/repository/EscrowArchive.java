@@ -11,7 +11,7 @@ import dev.quorate.io.Sha256;
 import dev.quorate.manager.claim.model.ClaimRecord;
 import dev.quorate.manager.json.JsonFormat;
 import dev.quorate.manager.json.JsonRecord;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -53,7 +53,7 @@ public final class EscrowArchive {
                     "pki",
                     "chains",
                     StoredClusterState.COPIED_CA,
-                    ExternalSpec.COPIED_CLIENT_FILE);
+                    AdoptedAccess.COPIED_CLIENT_FILE);
 
     /// A link may only name a sibling, so no chain of links leaves its tree.
     private static final Pattern NAME = Pattern.compile("(?!\\.\\.?$)[^/\\x00]+");

@@ -27,9 +27,9 @@ import dev.quorate.backup.verify.RepositoryCheck.LocalState;
 import dev.quorate.backup.verify.RepositoryProblem;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.state.ClusterRecord;
@@ -402,12 +402,12 @@ class RepositoryTamperingTest {
         var spec =
                 new AdoptedSpec(
                                 "prod",
-                                new ExternalSpec(
+                                new AdoptedAccess(
                                         List.of(URI.create("http://127.0.0.1:2379")),
                                         Optional.empty(),
                                         Optional.empty(),
                                         Optional.empty(),
-                                        ExternalSpec.Installation.OTHER),
+                                        AdoptedAccess.Installation.OTHER),
                                 SpecReader.defaults().policies(),
                                 ClusterSpec.ReplacementSettings.OFF)
                         .withEscrow(AgeTestKeys.RECIPIENTS.texts());

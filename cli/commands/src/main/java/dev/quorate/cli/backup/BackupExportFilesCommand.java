@@ -10,7 +10,7 @@ import dev.quorate.cli.option.ConfirmOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.restore.NodeFileOptions;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.codec.SshFormat;
@@ -107,7 +107,7 @@ public final class BackupExportFilesCommand extends RepositoryCommand {
         try (var scope = openTrusted().withIdentities(identity.identities())) {
             HostSpec host =
                     target.equals(LOCAL)
-                            ? ExternalSpec.host(LOCAL, "127.0.0.1", Optional.empty())
+                            ? AdoptedAccess.host(LOCAL, "127.0.0.1", Optional.empty())
                             : trusted(target);
             var request =
                     new NodePreparation.Request(host, choice, confirm.dryRun, options(target));

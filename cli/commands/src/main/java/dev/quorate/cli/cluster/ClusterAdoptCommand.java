@@ -29,9 +29,9 @@ import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.spec.AdoptedSpec;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.AgeRecipient;
 import dev.quorate.manager.spec.value.DnsLabel;
@@ -244,7 +244,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
 
     /// Shows what a restore would use and change, because the Deployment has chosen it.
     private void printTargets(AdoptedSpec deployed, String server) {
-        ExternalSpec external = deployed.access();
+        AdoptedAccess external = deployed.access();
         var lines = new ArrayList<String>();
         lines.add("Endpoints  " + endpoints(external));
         external.statefulSet()
@@ -256,7 +256,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         lines.forEach(line -> terminal().note(Text.printable(line)));
     }
 
-    private static String endpoints(ExternalSpec external) {
+    private static String endpoints(AdoptedAccess external) {
         return external.endpoints().stream().map(URI::toString).collect(Collectors.joining(", "));
     }
 

@@ -3,7 +3,7 @@ package dev.quorate.cli.option;
 import dev.quorate.app.adoption.ConnectionSettings;
 import dev.quorate.app.adoption.EtcdDiscovery;
 import dev.quorate.app.adoption.NodeDiscovery;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.SshTarget;
 
 import org.jspecify.annotations.Nullable;
@@ -82,7 +82,7 @@ public final class ConnectionOptions {
     public ConnectionSettings.Resolved resolve(
             Optional<EtcdDiscovery.Found> found,
             Map<String, String> variables,
-            Optional<ExternalSpec> earlier,
+            Optional<AdoptedAccess> earlier,
             Path savedPassword) {
         var flags =
                 new ConnectionSettings.Flags(

@@ -16,9 +16,9 @@ import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.cli.Shell;
 import dev.quorate.manager.host.local.ProcessStart;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 
 import org.junit.jupiter.api.Test;
@@ -92,12 +92,12 @@ class BackupStatusTest {
         var now = Instant.parse("2026-03-01T12:00:00Z");
         var taken = now.minus(Duration.ofHours(5));
         var access =
-                new ExternalSpec(
+                new AdoptedAccess(
                         List.of(URI.create("http://127.0.0.1:2379")),
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
-                        ExternalSpec.Installation.OTHER,
+                        AdoptedAccess.Installation.OTHER,
                         List.of());
         var recovery =
                 new BackupStatus(

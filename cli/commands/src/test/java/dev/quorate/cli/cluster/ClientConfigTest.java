@@ -3,7 +3,7 @@ package dev.quorate.cli.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 
 import org.junit.jupiter.api.Test;
 
@@ -50,12 +50,12 @@ class ClientConfigTest {
         var urls = List.of(URI.create("http://etcd-1.example.com:2379"));
         var plain =
                 ClientCredentials.of(
-                        new ExternalSpec(
+                        new AdoptedAccess(
                                 urls,
                                 Optional.empty(),
                                 Optional.empty(),
                                 Optional.empty(),
-                                ExternalSpec.Installation.OTHER));
+                                AdoptedAccess.Installation.OTHER));
         var config = new ClientConfig("prod", urls, plain, Optional.empty(), "*:2379");
 
         assertThat(config.kubeApiserver())

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.adoption.ConnectionSettings;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
-import dev.quorate.manager.spec.ExternalSpec.Login;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
+import dev.quorate.manager.spec.AdoptedAccess.Login;
 import dev.quorate.manager.spec.SshTarget;
 
 import org.junit.jupiter.api.Test;
@@ -43,7 +43,7 @@ class ConnectionOptionsTest {
                 .resolve(Optional.empty(), variables, Optional.empty(), SAVED);
     }
 
-    private static ExternalSpec update(ExternalSpec earlier, String... arguments) {
+    private static AdoptedAccess update(AdoptedAccess earlier, String... arguments) {
         return CommandLine.populateCommand(new ConnectionOptions(), arguments)
                 .resolve(Optional.empty(), Map.of(), Optional.of(earlier), SAVED)
                 .spec();
@@ -54,13 +54,13 @@ class ConnectionOptionsTest {
             throws IOException {
         Path file = Files.createFile(directory.resolve("credential"));
         var earlier =
-                new ExternalSpec(
+                new AdoptedAccess(
                         List.of(URI.create("https://a:2379")),
                         Optional.of(file),
                         Optional.of(new ClientCertificate(file, file)),
                         Optional.of(new Login("root", file)),
-                        ExternalSpec.Installation.KUBEADM,
-                        List.of(ExternalSpec.host("a", "a", Optional.of(SshTarget.of("a")))));
+                        AdoptedAccess.Installation.KUBEADM,
+                        List.of(AdoptedAccess.host("a", "a", Optional.of(SshTarget.of("a")))));
 
         assertThat(update(earlier)).isEqualTo(earlier);
         assertThat(update(earlier, "--user=root", "--endpoints=b:2379"))

@@ -8,9 +8,9 @@ import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.RenewalPolicy;
 import dev.quorate.manager.apply.PresentedCertificates;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
 
@@ -90,12 +90,12 @@ class ClusterCollectorTest {
     @Test
     void distrustsOnlyTheFirstSlowProbesOfAnExternalCluster() {
         var access =
-                new ExternalSpec(
+                new AdoptedAccess(
                         List.of(URI.create("http://127.0.0.1:2379")),
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
-                        ExternalSpec.Installation.OTHER,
+                        AdoptedAccess.Installation.OTHER,
                         List.of());
         var spec =
                 new AdoptedSpec(
@@ -251,12 +251,12 @@ class ClusterCollectorTest {
 
     private void probeAdopted() {
         var access =
-                new ExternalSpec(
+                new AdoptedAccess(
                         List.of(URI.create("https://127.0.0.1:2379")),
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
-                        ExternalSpec.Installation.OTHER);
+                        AdoptedAccess.Installation.OTHER);
         collector.observed(
                 new AdoptedSpec(
                         "dev",

@@ -25,9 +25,9 @@ import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.host.local.ScratchDirectory;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.value.ClusterId;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -341,7 +341,7 @@ public final class AdoptionPlanner {
     ///
     /// @param secrets see [#plan]
     public boolean isAnotherEtcd(
-            Baseline baseline, ExternalSpec connection, Map<Path, String> secrets)
+            Baseline baseline, AdoptedAccess connection, Map<Path, String> secrets)
             throws IOException, InterruptedException {
         if (backedUpClusterId(baseline).isEmpty()) {
             return false;
@@ -461,14 +461,14 @@ public final class AdoptionPlanner {
     }
 
     private interface Check {
-        ConnectionCheck.Result run(ExternalSpec connection)
+        ConnectionCheck.Result run(AdoptedAccess connection)
                 throws IOException, InterruptedException;
     }
 
     /// Runs a check of the connection to etcd. New secrets are in temporary files, so that a failed
     /// check leaves nothing behind.
     private ConnectionCheck.Result withSecrets(
-            ExternalSpec spec, Map<Path, String> secrets, Check check)
+            AdoptedAccess spec, Map<Path, String> secrets, Check check)
             throws IOException, InterruptedException {
         var temporary = new HashMap<Path, Path>();
         UnaryOperator<Path> staged = file -> temporary.getOrDefault(file, file);

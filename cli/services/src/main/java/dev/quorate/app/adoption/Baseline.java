@@ -3,11 +3,11 @@ package dev.quorate.app.adoption;
 import dev.quorate.app.adoption.AdoptionPlanner.Trust;
 import dev.quorate.app.takeover.InheritedBackups;
 import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.ReplacementSettings;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.SshTarget;
@@ -55,7 +55,7 @@ public record Baseline(
     }
 
     /// Returns the connection settings to start from, if there are any.
-    public Optional<ExternalSpec> connection() {
+    public Optional<AdoptedAccess> connection() {
         if (stored.isPresent()) {
             return stored.flatMap(Baseline::connectionOf);
         }
@@ -64,7 +64,7 @@ public record Baseline(
 
     /// Returns what may still be true of [#connection] if an installer has built another etcd on
     /// other nodes: the credentials and the kind of installation.
-    public Optional<ExternalSpec> connectionWithoutNodes() {
+    public Optional<AdoptedAccess> connectionWithoutNodes() {
         return connection()
                 .map(spec ->
                         spec.withoutHosts()
@@ -72,8 +72,8 @@ public record Baseline(
     }
 
     /// Returns whether a connection has a host, or else an endpoint, that [#connection] lacks.
-    public boolean lacksNodeOf(ExternalSpec other) {
-        ExternalSpec known = connection().orElseThrow();
+    public boolean lacksNodeOf(AdoptedAccess other) {
+        AdoptedAccess known = connection().orElseThrow();
         if (other.hosts().isEmpty() || known.hosts().isEmpty()) {
             return !known.endpoints().containsAll(other.endpoints());
         }
@@ -82,7 +82,7 @@ public record Baseline(
     }
 
     /// Returns empty for the spec of a managed cluster, whose backups an adoption may continue.
-    private static Optional<ExternalSpec> connectionOf(ClusterSpec spec) {
+    private static Optional<AdoptedAccess> connectionOf(ClusterSpec spec) {
         return switch (spec) {
             case ManagedSpec _ -> Optional.empty();
             case AdoptedSpec adopted -> Optional.of(adopted.access());
@@ -91,12 +91,12 @@ public record Baseline(
 
     /// Removes the local host and the files, which were those of another machine. A stolen key
     /// could also name any file here as the password file, and its own server as the endpoint.
-    private static ExternalSpec withoutLocalReferences(ExternalSpec spec) {
+    private static AdoptedAccess withoutLocalReferences(AdoptedAccess spec) {
         var hosts = new ArrayList<HostSpec>();
         for (HostSpec host : spec.hosts()) {
             if (!host.local()) {
                 Optional<SshTarget> ssh = host.ssh().map(SshTarget::withoutFiles);
-                hosts.add(ExternalSpec.host(host.name(), host.address(), ssh));
+                hosts.add(AdoptedAccess.host(host.name(), host.address(), ssh));
             }
         }
         return spec.withCredentials(Optional.empty(), Optional.empty(), Optional.empty())
@@ -110,7 +110,10 @@ public record Baseline(
     /// @param escrow are added to the earlier ones
     /// @param repair false leaves automatic repair as it is
     public AdoptedSpec with(
-            ExternalSpec connection, List<String> recipients, List<String> escrow, boolean repair) {
+            AdoptedAccess connection,
+            List<String> recipients,
+            List<String> escrow,
+            boolean repair) {
         AdoptedSpec spec = withConnection(connection).withEscrow(escrow);
         if (!recipients.isEmpty()) {
             spec = spec.withRecipients(recipients);
@@ -122,7 +125,7 @@ public record Baseline(
         return spec.withRepair(repair || keepsRepair);
     }
 
-    private AdoptedSpec withConnection(ExternalSpec connection) {
+    private AdoptedSpec withConnection(AdoptedAccess connection) {
         ClusterSpec settings = signed.or(() -> stored).orElseGet(SpecReader::defaults);
         return new AdoptedSpec(name, connection, settings.policies(), replacement());
     }
@@ -155,7 +158,7 @@ public record Baseline(
         if (signed.isEmpty()) {
             return List.of();
         }
-        ExternalSpec connection = connectionOf(signed.get()).orElse(desired.access());
+        AdoptedAccess connection = connectionOf(signed.get()).orElse(desired.access());
         // The repository stays where it is, even if this machine reaches it at another address.
         return SpecDiff.between(withConnection(connection).withStore(store.orElseThrow()), desired);
     }

@@ -14,8 +14,8 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
-import dev.quorate.manager.observe.ExternalObserver;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.observe.AdoptedObserver;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.io.IOException;
@@ -38,11 +38,11 @@ import java.util.stream.Collectors;
 public final class ConnectionCheck {
     static final Duration DEADLINE = Duration.ofSeconds(5);
 
-    private final ExternalSpec spec;
+    private final AdoptedAccess spec;
     private final TlsDiagnosis tls;
     private final GrpcEtcd etcd;
 
-    private ConnectionCheck(ExternalSpec spec, TlsDiagnosis tls, GrpcEtcd etcd) {
+    private ConnectionCheck(AdoptedAccess spec, TlsDiagnosis tls, GrpcEtcd etcd) {
         this.spec = spec;
         this.tls = tls;
         this.etcd = etcd;
@@ -72,7 +72,7 @@ public final class ConnectionCheck {
     /// Checks all endpoints. An endpoint that does not respond is only a warning if another does.
     ///
     /// @throws OperatorException with exit code 10 if no endpoint responds, and otherwise 2
-    public static Result run(ExternalSpec spec, InstantSource clock) throws InterruptedException {
+    public static Result run(AdoptedAccess spec, InstantSource clock) throws InterruptedException {
         var tls = TlsDiagnosis.checkFiles(spec, clock.instant());
         try (var etcd = new GrpcEtcd(ClientCredentials.of(spec))) {
             return new ConnectionCheck(spec, tls, etcd).checkAll();
@@ -200,7 +200,7 @@ public final class ConnectionCheck {
                         ? notEtcd(url, "it reports no cluster ID")
                         : badInput(
                                 ErrorCode.NOT_ETCD,
-                                url + ExternalObserver.PROXY,
+                                url + AdoptedObserver.PROXY,
                                 Remedy.check(
                                         "pass the members' own client URLs in --endpoints; they are"
                                                 + " the proxy's --endpoints"));
@@ -272,7 +272,7 @@ public final class ConnectionCheck {
                     "wrong user name or password: " + text,
                     Remedy.check("check --user and the password"));
         }
-        var user = spec.login().map(ExternalSpec.Login::user).or(tls::commonName);
+        var user = spec.login().map(AdoptedAccess.Login::user).or(tls::commonName);
         if (user.isEmpty() || text.contains("user name is empty")) {
             return badInput(
                     ErrorCode.LOGIN_FAILED,

@@ -5,10 +5,10 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.Endpoint;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
-import dev.quorate.manager.spec.ExternalSpec.Login;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.Login;
 
 import java.net.URI;
 import java.nio.file.Files;
@@ -36,12 +36,12 @@ public final class ConnectionSettings {
     private final Flags flags;
     private final Map<String, String> variables;
     private final Optional<EtcdDiscovery.Found> found;
-    private final Optional<ExternalSpec> earlier;
+    private final Optional<AdoptedAccess> earlier;
     private final Set<String> usedVariables = new TreeSet<>();
     private final List<String> notes = new ArrayList<>();
 
     private ConnectionSettings(
-            Flags flags, Map<String, String> variables, Optional<ExternalSpec> earlier) {
+            Flags flags, Map<String, String> variables, Optional<AdoptedAccess> earlier) {
         this.earlier = earlier;
         this.flags = flags;
         this.variables = variables;
@@ -68,7 +68,7 @@ public final class ConnectionSettings {
     /// @param password a password from the environment, which the caller must write to the password
     ///   file in the spec
     public record Resolved(
-            ExternalSpec spec,
+            AdoptedAccess spec,
             Optional<String> source,
             List<String> notes,
             Optional<String> password) {
@@ -90,7 +90,7 @@ public final class ConnectionSettings {
     public static Resolved resolve(
             Flags flags,
             Map<String, String> variables,
-            Optional<ExternalSpec> earlier,
+            Optional<AdoptedAccess> earlier,
             Path passwordFile) {
         if (flags.user().filter(user -> user.contains(":")).isPresent()) {
             throw usage(
@@ -105,7 +105,7 @@ public final class ConnectionSettings {
         var ca =
                 flags.caFile()
                         .map(ConnectionSettings::absolute)
-                        .or(() -> path("CACERT", ExternalSpec::caFile));
+                        .or(() -> path("CACERT", AdoptedAccess::caFile));
         var cert =
                 flags.certFile()
                         .map(ConnectionSettings::absolute)
@@ -134,7 +134,7 @@ public final class ConnectionSettings {
         var user =
                 flags.user()
                         .or(() -> variable("USER").map(text -> text.split(":", 2)[0]))
-                        .or(() -> earlier.flatMap(ExternalSpec::login).map(Login::user));
+                        .or(() -> earlier.flatMap(AdoptedAccess::login).map(Login::user));
         Optional<String> password =
                 flags.passwordFile().isEmpty() ? user.flatMap(this::password) : Optional.empty();
         Optional<Path> passwordFile =
@@ -147,9 +147,9 @@ public final class ConnectionSettings {
                         passwordFile
                                 .map(file -> new Login(name, absolute(file)))
                                 .or(() -> earlierLogin(name)));
-        ExternalSpec spec =
+        AdoptedAccess spec =
                 earlier.orElse(
-                                new ExternalSpec(
+                                new AdoptedAccess(
                                         endpoints, ca, Optional.empty(), login, Installation.OTHER))
                         .withEndpoints(endpoints)
                         .withCredentials(
@@ -171,7 +171,7 @@ public final class ConnectionSettings {
     }
 
     /// Returns the file of a setting that no flag names.
-    private Optional<Path> path(String variable, Function<ExternalSpec, Optional<Path>> setting) {
+    private Optional<Path> path(String variable, Function<AdoptedAccess, Optional<Path>> setting) {
         Optional<Path> current =
                 found.isPresent()
                         ? setting.apply(found.get().spec())
@@ -208,7 +208,7 @@ public final class ConnectionSettings {
         Optional<String> given = flags.endpoints().or(() -> variable("ENDPOINTS"));
         if (given.isPresent()) {
             return endpoints(
-                    given.get(), hasFiles || earlier.filter(ExternalSpec::usesTls).isPresent());
+                    given.get(), hasFiles || earlier.filter(AdoptedAccess::usesTls).isPresent());
         }
         if (earlier.isPresent()) {
             return earlier.get().endpoints();
@@ -225,7 +225,7 @@ public final class ConnectionSettings {
     /// Returns the stored login of a user, unless its password file is gone.
     private Optional<Login> earlierLogin(String user) {
         Optional<Login> kept =
-                earlier.flatMap(ExternalSpec::login).filter(login -> login.user().equals(user));
+                earlier.flatMap(AdoptedAccess::login).filter(login -> login.user().equals(user));
         if (kept.isEmpty()) {
             throw usage("no password was given for user " + user, PASSWORD_REMEDY);
         }

@@ -7,11 +7,11 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
+import dev.quorate.manager.spec.AdoptedAccess.Login;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
-import dev.quorate.manager.spec.ExternalSpec.Login;
 import dev.quorate.manager.spec.codec.SpecOrigin;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -101,8 +101,8 @@ public record DeployedCluster(AdoptedSpec spec, SigningKey key, Map<Path, String
     /// Points a spec at copies of the pod's files, and collects their content.
     private record Copier(DeploymentFiles pod, StoredClusterState state, Map<Path, String> files) {
         AdoptedSpec copy(AdoptedSpec spec, Deployment deployment) throws InterruptedException {
-            ExternalSpec inPod = spec.access();
-            ExternalSpec here =
+            AdoptedAccess inPod = spec.access();
+            AdoptedAccess here =
                     inPod.withCredentials(caFile(inPod), client(inPod), login(inPod))
                             .withHosts(List.of())
                             .withStatefulSet(
@@ -119,14 +119,14 @@ public record DeployedCluster(AdoptedSpec spec, SigningKey key, Map<Path, String
                     .withStores(Optional.of(primary), secondary);
         }
 
-        private Optional<Path> caFile(ExternalSpec spec) throws InterruptedException {
+        private Optional<Path> caFile(AdoptedAccess spec) throws InterruptedException {
             if (spec.caFile().isEmpty()) {
                 return Optional.empty();
             }
             return Optional.of(save(state.copiedCaFile(), certificates(spec.caFile().get())));
         }
 
-        private Optional<ClientCertificate> client(ExternalSpec spec) throws InterruptedException {
+        private Optional<ClientCertificate> client(AdoptedAccess spec) throws InterruptedException {
             if (spec.client().isEmpty()) {
                 return Optional.empty();
             }
@@ -136,7 +136,7 @@ public record DeployedCluster(AdoptedSpec spec, SigningKey key, Map<Path, String
             return Optional.of(new ClientCertificate(copy, copy));
         }
 
-        private Optional<Login> login(ExternalSpec spec) throws InterruptedException {
+        private Optional<Login> login(AdoptedAccess spec) throws InterruptedException {
             if (spec.login().isEmpty()) {
                 return Optional.empty();
             }

@@ -5,12 +5,12 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.certs.Tls;
 import dev.quorate.manager.etcd.Endpoint;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.spec.NodeLayout;
 import dev.quorate.net.Urls;
-import dev.quorate.restore.external.ServerSettings;
+import dev.quorate.restore.adopted.ServerSettings;
 
 import java.io.IOException;
 import java.net.URI;
@@ -87,7 +87,7 @@ final class DiscoveredSpec {
             }
         }
         return new EtcdDiscovery.Found(
-                new ExternalSpec(List.of(url), ca, client, Optional.empty(), installation)
+                new AdoptedAccess(List.of(url), ca, client, Optional.empty(), installation)
                         .withInstallation(installation, unit)
                         .withLayout(layout),
                 source,

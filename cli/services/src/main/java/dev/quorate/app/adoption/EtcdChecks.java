@@ -1,7 +1,7 @@
 package dev.quorate.app.adoption;
 
 import dev.quorate.manager.host.local.ScratchDirectory;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 
 import java.io.IOException;
 import java.time.InstantSource;
@@ -9,23 +9,23 @@ import java.time.InstantSource;
 /// The checks of an adopted cluster that open their own connections. A simulation replaces them.
 public interface EtcdChecks {
     /// Runs the [ConnectionCheck].
-    ConnectionCheck.Result connection(ExternalSpec spec) throws InterruptedException;
+    ConnectionCheck.Result connection(AdoptedAccess spec) throws InterruptedException;
 
     /// Runs the [KeyspaceCheck].
     ConnectionCheck.Result keyspace(
-            ExternalSpec spec, ConnectionCheck.Result found, ScratchDirectory scratch)
+            AdoptedAccess spec, ConnectionCheck.Result found, ScratchDirectory scratch)
             throws IOException, InterruptedException;
 
     /// Connects to the real endpoints.
     record OverNetwork(InstantSource clock) implements EtcdChecks {
         @Override
-        public ConnectionCheck.Result connection(ExternalSpec spec) throws InterruptedException {
+        public ConnectionCheck.Result connection(AdoptedAccess spec) throws InterruptedException {
             return ConnectionCheck.run(spec, clock);
         }
 
         @Override
         public ConnectionCheck.Result keyspace(
-                ExternalSpec spec, ConnectionCheck.Result found, ScratchDirectory scratch)
+                AdoptedAccess spec, ConnectionCheck.Result found, ScratchDirectory scratch)
                 throws IOException, InterruptedException {
             return KeyspaceCheck.run(spec, found, scratch);
         }

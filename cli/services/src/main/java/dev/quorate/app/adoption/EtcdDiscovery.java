@@ -8,12 +8,12 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.ShellText;
 import dev.quorate.Text;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.spec.NodeLayout;
 import dev.quorate.manager.spec.RancherServer;
 import dev.quorate.net.Urls;
-import dev.quorate.restore.external.ServerSettings;
+import dev.quorate.restore.adopted.ServerSettings;
 
 import java.io.IOException;
 import java.net.URI;
@@ -63,7 +63,7 @@ public final class EtcdDiscovery {
     /// @param member etcd's `--name`
     /// @param advertised the client URL for other machines
     public record Found(
-            ExternalSpec spec,
+            AdoptedAccess spec,
             String source,
             List<String> notes,
             Optional<String> member,
@@ -210,7 +210,7 @@ public final class EtcdDiscovery {
                         .collect(Remedy.inOrder()));
     }
 
-    private static String flags(ExternalSpec spec) {
+    private static String flags(AdoptedAccess spec) {
         return "--endpoints "
                 + spec.endpoints().getFirst()
                 + spec.caFile()

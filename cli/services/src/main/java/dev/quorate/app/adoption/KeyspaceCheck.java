@@ -16,7 +16,7 @@ import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.host.local.ScratchDirectory;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 
 import java.io.IOException;
 import java.net.URI;
@@ -39,7 +39,7 @@ final class KeyspaceCheck {
     /// Returns `found`, with a warning for each endpoint that could not be checked.
     ///
     /// @throws OperatorException if an endpoint shows other keys
-    static Result run(ExternalSpec spec, Result found, ScratchDirectory scratch)
+    static Result run(AdoptedAccess spec, Result found, ScratchDirectory scratch)
             throws IOException, InterruptedException {
         var credentials = ClientCredentials.of(spec);
         var problems = new ArrayList<String>();

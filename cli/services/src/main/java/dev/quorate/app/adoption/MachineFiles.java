@@ -2,7 +2,7 @@ package dev.quorate.app.adoption;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.manager.release.ExternalCommand;
-import dev.quorate.restore.external.ServerSettings;
+import dev.quorate.restore.adopted.ServerSettings;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;

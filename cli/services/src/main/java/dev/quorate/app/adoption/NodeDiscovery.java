@@ -11,8 +11,8 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.adoption.EtcdDiscovery.Found;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.host.ssh.SshConnection;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.NodeLayout;
 import dev.quorate.manager.spec.RancherServer;
@@ -47,7 +47,7 @@ public final class NodeDiscovery {
     private final String cluster;
     private final StoredClusterState state;
     private final boolean active;
-    private final Optional<ExternalSpec> adopted;
+    private final Optional<AdoptedAccess> adopted;
     private final List<Node> nodes = new ArrayList<>();
 
     /// @param ssh empty for this machine
@@ -87,7 +87,7 @@ public final class NodeDiscovery {
                             .map(text -> text.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]", "-"))
                             .filter(DnsLabel::isValid)
                             .findFirst();
-            return ExternalSpec.host(name.orElse("node"), address, ssh);
+            return AdoptedAccess.host(name.orElse("node"), address, ssh);
         }
     }
 
@@ -96,7 +96,7 @@ public final class NodeDiscovery {
     }
 
     private NodeDiscovery(
-            Clusters clusters, String cluster, boolean active, Optional<ExternalSpec> adopted)
+            Clusters clusters, String cluster, boolean active, Optional<AdoptedAccess> adopted)
             throws IOException {
         this.clusters = clusters;
         this.cluster = cluster;
@@ -139,7 +139,7 @@ public final class NodeDiscovery {
             return Optional.empty();
         }
         Node first = nodes.getFirst();
-        ExternalSpec spec = first.found().spec();
+        AdoptedAccess spec = first.found().spec();
         if (nodes.size() == 1
                 && first.ssh().isEmpty()
                 && !spec.restorableOnHosts()
@@ -175,7 +175,7 @@ public final class NodeDiscovery {
         var files =
                 new SshFiles(
                         new SshConnection(
-                                ExternalSpec.host(name, given.host(), target),
+                                AdoptedAccess.host(name, given.host(), target),
                                 clusters.sshRoot(),
                                 trust));
         var found = new EtcdDiscovery(Path.of("/"), files, given.host()).discover();
@@ -194,14 +194,14 @@ public final class NodeDiscovery {
 
     private Found combined() throws IOException {
         Node first = nodes.getFirst();
-        ExternalSpec own = first.found().spec();
-        Optional<ExternalSpec> kept = keptNodes();
-        List<HostSpec> hosts = hosts(kept.map(ExternalSpec::hosts).orElse(List.of()));
+        AdoptedAccess own = first.found().spec();
+        Optional<AdoptedAccess> kept = keptNodes();
+        List<HostSpec> hosts = hosts(kept.map(AdoptedAccess::hosts).orElse(List.of()));
         var spec =
-                new ExternalSpec(
+                new AdoptedAccess(
                                 endpoints(
-                                        kept.map(ExternalSpec::endpoints).orElse(List.of()),
-                                        kept.map(ExternalSpec::hosts).orElse(List.of()),
+                                        kept.map(AdoptedAccess::endpoints).orElse(List.of()),
+                                        kept.map(AdoptedAccess::hosts).orElse(List.of()),
                                         hosts),
                                 caFile(first),
                                 client(first),
@@ -210,7 +210,7 @@ public final class NodeDiscovery {
                                 hosts)
                         .completedBy(own)
                         .withLayout(
-                                layout(kept.map(ExternalSpec::layout).orElse(NodeLayout.UNKNOWN)));
+                                layout(kept.map(AdoptedAccess::layout).orElse(NodeLayout.UNKNOWN)));
         return new Found(
                 spec,
                 nodes.stream().map(node -> node.found().source()).collect(Collectors.joining("\n")),
@@ -220,13 +220,13 @@ public final class NodeDiscovery {
     }
 
     private Optional<Path> caFile(Node node) {
-        Optional<Path> before = adopted.flatMap(ExternalSpec::caFile).filter(Files::exists);
+        Optional<Path> before = adopted.flatMap(AdoptedAccess::caFile).filter(Files::exists);
         return credential(node, node.found().spec().caFile(), before, state.copiedCaFile());
     }
 
     private Optional<ClientCertificate> client(Node node) {
         Optional<ClientCertificate> before =
-                adopted.flatMap(ExternalSpec::client)
+                adopted.flatMap(AdoptedAccess::client)
                         .filter(files -> Files.exists(files.keyFile()));
         var copy = new ClientCertificate(state.copiedClientFile(), state.copiedClientFile());
         return credential(node, node.found().spec().client(), before, copy);
@@ -338,7 +338,7 @@ public final class NodeDiscovery {
                                     "if both are the same machine: FILE is a copy of %s with the new SSH host"
                                             .formatted(state.specFile())));
         }
-        return ExternalSpec.host(
+        return AdoptedAccess.host(
                 old.name(), old.address(), found.ssh().map(given -> given.or(known)));
     }
 
@@ -372,7 +372,7 @@ public final class NodeDiscovery {
                 Optional<SshTarget> ssh =
                         host.ssh().map(given -> given.or(old.ssh().orElse(given)));
                 // A recovered state may name another node as this machine.
-                return ExternalSpec.host(
+                return AdoptedAccess.host(
                         host.local() ? host.name() : old.name(), host.address(), ssh);
             }
         }
@@ -408,7 +408,7 @@ public final class NodeDiscovery {
 
     /// Returns the settings whose hosts and endpoints stay. A cluster that is not registered may
     /// have been rebuilt on other nodes.
-    private Optional<ExternalSpec> keptNodes() throws IOException {
+    private Optional<AdoptedAccess> keptNodes() throws IOException {
         if (adopted.isEmpty() || includesKnownNode(adopted.get())) {
             return adopted;
         }
@@ -435,7 +435,7 @@ public final class NodeDiscovery {
 
     /// Catches a command that names the wrong cluster. The connection check compares only the
     /// endpoints that respond, so a restore in place must check each node again.
-    private boolean includesKnownNode(ExternalSpec spec) throws IOException {
+    private boolean includesKnownNode(AdoptedAccess spec) throws IOException {
         var known = new ArrayList<>(spec.endpoints());
         state.knownMembers()
                 .members()
@@ -453,7 +453,7 @@ public final class NodeDiscovery {
     ///
     /// @param progress receives a sentence about each copy
     /// @return the content by destination
-    public Map<Path, String> copies(ExternalSpec spec, ProgressListener progress) {
+    public Map<Path, String> copies(AdoptedAccess spec, ProgressListener progress) {
         var copies = new HashMap<Path, String>();
         for (var node : nodes.stream().limit(1).toList()) {
             var own = node.found().spec();

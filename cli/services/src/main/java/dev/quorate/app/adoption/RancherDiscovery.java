@@ -1,10 +1,10 @@
 package dev.quorate.app.adoption;
 
 import dev.quorate.Text;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.NodeLayout;
 import dev.quorate.manager.spec.RancherServer;
-import dev.quorate.restore.external.ServerSettings;
+import dev.quorate.restore.adopted.ServerSettings;
 
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 /// it overwrites its arguments to hide the server token.
 ///
 /// A flag takes precedence over the configuration files, and those over a variable.
-record RancherDiscovery(MachineFiles files, Path root, ExternalSpec.Installation installation) {
+record RancherDiscovery(MachineFiles files, Path root, AdoptedAccess.Installation installation) {
     /// In the order of precedence; see systemd.unit(5).
     private static final List<String> UNIT_DIRECTORIES =
             List.of("etc/systemd/system", "usr/local/lib/systemd/system", "usr/lib/systemd/system");
@@ -93,7 +93,7 @@ record RancherDiscovery(MachineFiles files, Path root, ExternalSpec.Installation
     /// Returns the port at which k3s servers join, if it is configured. RKE2's port cannot be
     /// changed.
     private Optional<Integer> joinPort(ServerSettings settings) {
-        if (installation != ExternalSpec.Installation.K3S) {
+        if (installation != AdoptedAccess.Installation.K3S) {
             return Optional.empty();
         }
         return settings.get("supervisor-port")

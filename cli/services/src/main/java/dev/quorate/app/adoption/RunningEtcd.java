@@ -1,6 +1,6 @@
 package dev.quorate.app.adoption;
 
-import dev.quorate.restore.external.ServerSettings;
+import dev.quorate.restore.adopted.ServerSettings;
 
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;

@@ -13,7 +13,7 @@ import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 
 import java.io.IOException;
 import java.net.URI;
@@ -31,12 +31,12 @@ final class TlsDiagnosis {
     private static final Remedy RENEW =
             Remedy.check("check this machine's clock; if it is correct, renew the certificate");
 
-    private final ExternalSpec spec;
+    private final AdoptedAccess spec;
     private final Instant now;
     private final HandshakeProbe probe;
     private final Optional<X509Certificate> client;
 
-    private TlsDiagnosis(ExternalSpec spec, Instant now) throws IOException {
+    private TlsDiagnosis(AdoptedAccess spec, Instant now) throws IOException {
         this.spec = spec;
         this.now = now;
         if (spec.client().isPresent()) {
@@ -51,7 +51,7 @@ final class TlsDiagnosis {
     }
 
     /// @throws OperatorException if a file cannot be used
-    static TlsDiagnosis checkFiles(ExternalSpec spec, Instant now) {
+    static TlsDiagnosis checkFiles(AdoptedAccess spec, Instant now) {
         spec.caFile().ifPresent(file -> requireReadable("the CA file", file));
         spec.client()
                 .ifPresent(files -> requireReadable("the client certificate", files.certFile()));

@@ -31,10 +31,10 @@ import dev.quorate.manager.apply.MemberPreflight;
 import dev.quorate.manager.apply.PresentedCertificates;
 import dev.quorate.manager.claim.ClaimState;
 import dev.quorate.manager.control.AdoptedCluster;
+import dev.quorate.manager.control.AdoptedMonitor;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterReconciler;
-import dev.quorate.manager.control.ExternalMonitor;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.control.ReconcileListener;
 import dev.quorate.manager.etcd.EtcdException;
@@ -199,7 +199,7 @@ public final class AutomationService {
                 switch (cluster) {
                     case ManagedCluster managed ->
                             ClusterReconciler.create(managed.context(), supervisor, binaries);
-                    case AdoptedCluster adopted -> new ExternalMonitor(adopted, supervisor);
+                    case AdoptedCluster adopted -> new AdoptedMonitor(adopted, supervisor);
                 });
     }
 

@@ -16,10 +16,10 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.RancherServer;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.state.StateRecord;
@@ -56,7 +56,7 @@ public final class ControlPlaneBackup {
     }
 
     private static boolean hasFiles(AdoptedSpec spec) {
-        ExternalSpec access = spec.access();
+        AdoptedAccess access = spec.access();
         return access.installation() == Installation.KUBEADM || access.rancher().isPresent();
     }
 

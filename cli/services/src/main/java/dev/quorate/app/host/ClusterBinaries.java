@@ -20,7 +20,7 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.release.install.EtcdReleases;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
@@ -176,7 +176,7 @@ public final class ClusterBinaries {
     private static List<HostSpec> hosts(Cluster cluster, String address) throws IOException {
         var ip = InetAddress.getByName(address);
         return ip.isLoopbackAddress() || NetworkInterface.getByInetAddress(ip) != null
-                ? List.of(ExternalSpec.host("local", address, Optional.empty()))
+                ? List.of(AdoptedAccess.host("local", address, Optional.empty()))
                 : cluster.spec().accessibleHosts().stream()
                         .filter(host -> !host.local() && host.address().equalsIgnoreCase(address))
                         .toList();

@@ -13,7 +13,7 @@ import dev.quorate.manager.host.ssh.HostKey;
 import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.host.ssh.SshException;
 import dev.quorate.manager.observe.FanOut;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -35,7 +35,7 @@ public record HostTrust(Clusters clusters, List<HostSpec> hosts, Remedy command)
         List<HostSpec> hosts =
                 targets.stream()
                         .map(target ->
-                                ExternalSpec.host(
+                                AdoptedAccess.host(
                                         target.host(), target.host(), Optional.of(target)))
                         .toList();
         return new HostTrust(

@@ -21,14 +21,14 @@ import dev.quorate.app.status.FactReader;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.replace.Prerequisite;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.Capability;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager;
 import dev.quorate.restore.RestorePlan;
+import dev.quorate.restore.adopted.AdoptedSteps;
 import dev.quorate.restore.drill.RestoreReadiness;
 import dev.quorate.restore.drill.RestoreReadiness.Missing;
-import dev.quorate.restore.external.ExternalSteps;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.statefulset.StatefulSetApi;
 
@@ -201,7 +201,7 @@ public final class ReadinessService {
         if (!(cluster instanceof AdoptedCluster adopted)) {
             return Optional.empty();
         }
-        ExternalSpec access = adopted.spec().access();
+        AdoptedAccess access = adopted.spec().access();
         if (access.statefulSet().isPresent()
                 && StatefulSetApi.isWithheld(access.statefulSet().get(), variables)) {
             return Optional.of(
@@ -217,7 +217,7 @@ public final class ReadinessService {
         }
         if (access.restorableOnHosts()) {
             return Optional.of(
-                    new Missing("the spec lists no hosts", ExternalSteps.addHosts(adopted), true));
+                    new Missing("the spec lists no hosts", AdoptedSteps.addHosts(adopted), true));
         }
         return Optional.of(
                 new Missing(

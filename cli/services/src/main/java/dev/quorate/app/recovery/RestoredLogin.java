@@ -14,7 +14,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Rejection;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.value.ClusterId;
 import dev.quorate.restore.verify.LoginCheck;
 
@@ -34,7 +34,7 @@ import java.util.stream.Collectors;
 /// built snapshot, which may come from another backup, before a restore stops any member.
 public final class RestoredLogin {
     private final Cluster cluster;
-    private final ExternalSpec access;
+    private final AdoptedAccess access;
     private final LoginCheck check;
     private final NoticeListener notices;
 
@@ -59,7 +59,7 @@ public final class RestoredLogin {
 
     /// @param waived whether a fault is only a warning
     public RestoredLogin(
-            Cluster cluster, ExternalSpec access, NoticeListener notices, boolean waived) {
+            Cluster cluster, AdoptedAccess access, NoticeListener notices, boolean waived) {
         this.cluster = cluster;
         this.access = access;
         this.check = new LoginCheck(cluster.name(), access);

@@ -6,10 +6,10 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.release.Machine;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.spec.Capability;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
-import dev.quorate.restore.external.ExternalSteps;
+import dev.quorate.restore.adopted.AdoptedSteps;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -32,7 +32,7 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
         if (cluster.can(Capability.REPLACE_DATA)) {
             return Optional.empty();
         }
-        ExternalSpec external = cluster.spec().access();
+        AdoptedAccess external = cluster.spec().access();
         var name = cluster.name();
         if (machine.pod() && external.installation() == Installation.OTHER) {
             return Optional.of(new ManualRestore(List.of(), missingChartValues(name)));
@@ -48,7 +48,7 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
                 refusal(
                         "cannot restore cluster \"%s\" in place: it is adopted (%s), and its spec lists no hosts"
                                 .formatted(name, external.installation().label()),
-                        ExternalSteps.addHosts(cluster)
+                        AdoptedSteps.addHosts(cluster)
                                 .then(
                                         Subcommand.CLUSTER_APPLY
                                                 .on(name)

@@ -11,7 +11,7 @@ import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.backup.history.Branches;
 import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.repository.ControlPlaneFiles;
-import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.host.ssh.AdoptedNode;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.net.Urls;
@@ -71,7 +71,7 @@ public record NodePreparation(BackupScope scope, Path sshRoot, InstantSource clo
         ControlPlaneFiles.Listing listing = ControlPlaneBackup.readable(scope);
         ClusterFiles files =
                 ClusterFiles.select(listing, scope.identities(), request.choice(), latestPoint());
-        ExternalNode node = ExternalNode.unadopted(request.host(), sshRoot, scope.name(), clock);
+        AdoptedNode node = AdoptedNode.unadopted(request.host(), sshRoot, scope.name(), clock);
         try {
             ClusterFiles.Plan plan = files.plan(node, clock.instant());
             List<String> runbook = runbook(request, files, node);
@@ -92,7 +92,7 @@ public record NodePreparation(BackupScope scope, Path sshRoot, InstantSource clo
     }
 
     private static void write(
-            ClusterFiles files, ExternalNode node, ClusterFiles.Plan plan, NoticeListener progress)
+            ClusterFiles files, AdoptedNode node, ClusterFiles.Plan plan, NoticeListener progress)
             throws IOException, InterruptedException {
         try {
             files.write(node, plan, progress);
@@ -127,7 +127,7 @@ public record NodePreparation(BackupScope scope, Path sshRoot, InstantSource clo
         return failed;
     }
 
-    private List<String> runbook(Request request, ClusterFiles files, ExternalNode node)
+    private List<String> runbook(Request request, ClusterFiles files, AdoptedNode node)
             throws IOException, InterruptedException {
         String hostname = node.call("read the hostname", "uname", "-n").toLowerCase(Locale.ROOT);
         List<String> addresses = node.call("list the addresses", "addresses").lines().toList();

@@ -4,8 +4,8 @@ import dev.quorate.ShellText;
 import dev.quorate.Subcommand;
 import dev.quorate.app.host.DataProcedure;
 import dev.quorate.manager.observe.KnownMembers;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.spec.NodeLayout;
 import dev.quorate.manager.spec.RancherServer;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -25,11 +25,11 @@ import java.util.stream.Stream;
 ///
 /// @param members the members as last observed
 /// @param at part of the cluster token, which must be the same on all nodes
-public record OwnerProcedure(ExternalSpec spec, List<KnownMembers.Member> members, Instant at) {
+public record OwnerProcedure(AdoptedAccess spec, List<KnownMembers.Member> members, Instant at) {
     /// The location of the snapshot file on the manager and on each node.
     static final String SNAPSHOT = "/root/etcd-restore.db";
 
-    static OwnerProcedure of(ExternalSpec spec, KnownMembers known, Instant at) {
+    static OwnerProcedure of(AdoptedAccess spec, KnownMembers known, Instant at) {
         return new OwnerProcedure(spec, known.members(), at);
     }
 
@@ -76,8 +76,8 @@ public record OwnerProcedure(ExternalSpec spec, List<KnownMembers.Member> member
     /// Returns the numbered steps that reset k3s or RKE2 to a snapshot file. The cluster need not
     /// be adopted.
     public static List<String> reset(RancherServer server, Path file, Instant at) {
-        ExternalSpec spec =
-                new ExternalSpec(
+        AdoptedAccess spec =
+                new AdoptedAccess(
                                 List.of(),
                                 Optional.empty(),
                                 Optional.empty(),

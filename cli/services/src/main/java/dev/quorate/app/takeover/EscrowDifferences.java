@@ -2,9 +2,9 @@ package dev.quorate.app.takeover;
 
 import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -63,7 +63,7 @@ record EscrowDifferences(Cluster cluster, ClusterStatus status) {
                 .filter(Path::isAbsolute)
                 .forEach(files::add);
         if (spec instanceof AdoptedSpec adopted) {
-            ExternalSpec external = adopted.access();
+            AdoptedAccess external = adopted.access();
             external.caFile().ifPresent(files::add);
             external.client()
                     .ifPresent(pair -> files.addAll(List.of(pair.certFile(), pair.keyFile())));

@@ -4,7 +4,7 @@ import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.host.ssh.SshHost;
 import dev.quorate.manager.node.NodeHosts;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.restore.node.Nodes;
 import dev.quorate.restore.node.ScriptedNodes;
 /// Reaches the nodes of an adopted cluster over SSH, or its pods through the Kubernetes API.
@@ -20,7 +20,7 @@ import java.util.Map;
 record SystemNodes(Map<String, String> variables, InstantSource clock)
         implements ClusterConnector.NodesPort {
     @Override
-    public NodeHosts connect(SshHost.Owner owner, ExternalSpec access) {
+    public NodeHosts connect(SshHost.Owner owner, AdoptedAccess access) {
         if (access.statefulSet().isPresent()) {
             return new PodHosts(owner.cluster(), access.statefulSet().get(), variables, clock);
         }

@@ -10,10 +10,10 @@ import dev.quorate.manager.etcd.proto.MaintenanceGrpc;
 import dev.quorate.manager.etcd.proto.MemberListResponse;
 import dev.quorate.manager.etcd.proto.ResponseHeader;
 import dev.quorate.manager.etcd.proto.StatusResponse;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
-import dev.quorate.manager.spec.ExternalSpec.Login;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.Login;
 import dev.quorate.manager.spec.local.TestPorts;
 
 import io.grpc.MethodDescriptor;
@@ -79,14 +79,14 @@ class ConnectionCheckTest {
         var certificate = TestCertificates.issue(directory, "root", Instant.now()).certFile();
         var missing = directory.resolve("missing");
         var withCa =
-                new ExternalSpec(
+                new AdoptedAccess(
                         UNUSED,
                         Optional.of(missing),
                         Optional.empty(),
                         Optional.empty(),
                         Installation.OTHER);
         var withLogin =
-                new ExternalSpec(
+                new AdoptedAccess(
                         UNUSED,
                         Optional.empty(),
                         Optional.empty(),
@@ -154,8 +154,8 @@ class ConnectionCheckTest {
                 .build();
     }
 
-    private static ExternalSpec at(String url) {
-        return new ExternalSpec(
+    private static AdoptedAccess at(String url) {
+        return new AdoptedAccess(
                 List.of(URI.create(url)),
                 Optional.empty(),
                 Optional.empty(),
@@ -163,8 +163,8 @@ class ConnectionCheckTest {
                 Installation.OTHER);
     }
 
-    private static ExternalSpec with(Path certificate, Path key) {
-        return new ExternalSpec(
+    private static AdoptedAccess with(Path certificate, Path key) {
+        return new AdoptedAccess(
                 UNUSED,
                 Optional.empty(),
                 Optional.of(new ClientCertificate(certificate, key)),
@@ -172,7 +172,7 @@ class ConnectionCheckTest {
                 Installation.OTHER);
     }
 
-    private static void assertRefused(ExternalSpec spec, ErrorCode code, String... texts) {
+    private static void assertRefused(AdoptedAccess spec, ErrorCode code, String... texts) {
         var error =
                 catchThrowableOfType(
                         OperatorException.class,

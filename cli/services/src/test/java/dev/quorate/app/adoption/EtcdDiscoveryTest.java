@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.spec.NodeLayout;
 import dev.quorate.manager.spec.RancherServer;
 
@@ -333,12 +333,12 @@ class EtcdDiscoveryTest {
         var found = discover();
         assertThat(resolved.spec())
                 .isEqualTo(
-                        new ExternalSpec(
+                        new AdoptedAccess(
                                 List.of(URI.create("https://n1:2379")),
                                 found.spec().caFile(),
                                 found.spec().client(),
                                 Optional.of(
-                                        new ExternalSpec.Login("root", work.resolve("password"))),
+                                        new AdoptedAccess.Login("root", work.resolve("password"))),
                                 Installation.KUBEADM));
         assertThat(resolved.source()).contains(found.source() + ", ETCDCTL_PASSWORD");
     }
@@ -398,7 +398,7 @@ class EtcdDiscoveryTest {
             String key) {
         assertThat(discover().spec())
                 .isEqualTo(
-                        new ExternalSpec(
+                        new AdoptedAccess(
                                 List.of(URI.create("https://127.0.0.1:2379")),
                                 Optional.of(file(directory + ca)),
                                 Optional.of(

@@ -3,7 +3,7 @@ package dev.quorate.app.adoption;
 import dev.quorate.certs.AlternativeName;
 import dev.quorate.certs.CertificateAuthority;
 import dev.quorate.certs.CertificateRequest;
-import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
+import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
 
 import java.io.IOException;
 import java.net.InetAddress;

@@ -3,10 +3,10 @@ package dev.quorate.app.restore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.observe.KnownMembers;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.NodeLayout;
 import dev.quorate.manager.spec.StatefulSetSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
@@ -126,7 +126,7 @@ class MemberRepairRunbookTest {
                                     Optional.empty()));
         }
         var external =
-                new ExternalSpec(
+                new AdoptedAccess(
                         List.of(URI.create("http://192.0.2.1:2379")),
                         Optional.empty(),
                         Optional.empty(),

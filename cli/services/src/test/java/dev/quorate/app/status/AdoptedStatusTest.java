@@ -22,16 +22,16 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.etcd.MemberList.EtcdMember;
+import dev.quorate.manager.observe.AdoptedObserver;
 import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.observe.ExternalObserver;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Probes;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.StatefulSetSpec;
 import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.spec.value.MemberId;
@@ -367,7 +367,7 @@ class AdoptedStatusTest {
 
     private ClusterView observe() throws Exception {
         var observer =
-                new ExternalObserver(
+                new AdoptedObserver(
                         new Probes(new ScriptedEtcd(), Duration.ZERO),
                         endpoints(),
                         () -> now,
@@ -413,7 +413,7 @@ class AdoptedStatusTest {
 
     private List<Condition> allConditions() throws Exception {
         var access =
-                new ExternalSpec(
+                new AdoptedAccess(
                         endpoints(),
                         Optional.empty(),
                         Optional.empty(),
@@ -421,7 +421,7 @@ class AdoptedStatusTest {
                         installation,
                         hosts.stream()
                                 .map(node ->
-                                        ExternalSpec.host(
+                                        AdoptedAccess.host(
                                                 "h" + node, "192.0.2." + node, Optional.empty()))
                                 .toList());
         var spec =

@@ -15,9 +15,9 @@ import dev.quorate.manager.observe.EndpointView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.ProbeResult.NoResponse;
 import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 
 import java.io.IOException;
@@ -50,7 +50,7 @@ public final class CertificateValidity {
         };
     }
 
-    private static List<Usable> readClient(ExternalSpec access, Instant now) throws IOException {
+    private static List<Usable> readClient(AdoptedAccess access, Instant now) throws IOException {
         var client = access.client();
         return client.isEmpty()
                 ? List.of()

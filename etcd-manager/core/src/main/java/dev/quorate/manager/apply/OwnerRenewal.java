@@ -4,8 +4,8 @@ import dev.quorate.Remedy;
 import dev.quorate.ShellText;
 import dev.quorate.certs.CertificateStatus.Kind;
 import dev.quorate.certs.CertificateStatus.Usable;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.RancherServer;
 
 import java.util.ArrayList;
@@ -13,7 +13,7 @@ import java.util.Optional;
 
 /// Chooses the commands with which the owner of an adopted cluster renews a certificate. etcd reads
 /// its certificates for each handshake, so it needs no restart.
-public record OwnerRenewal(String cluster, ExternalSpec access) {
+public record OwnerRenewal(String cluster, AdoptedAccess access) {
     public static OwnerRenewal of(AdoptedSpec spec) {
         return new OwnerRenewal(spec.name(), spec.access());
     }
@@ -75,7 +75,7 @@ public record OwnerRenewal(String cluster, ExternalSpec access) {
                                 .orElseThrow()
                                 .certFile()
                                 .endsWith("healthcheck-client.crt");
-        if (access.installation() != ExternalSpec.Installation.KUBEADM || !discovered) {
+        if (access.installation() != AdoptedAccess.Installation.KUBEADM || !discovered) {
             return Optional.empty();
         }
         return Optional.of(kubeadm("etcd-healthcheck-client").comment("on each node"));

@@ -12,9 +12,9 @@ import dev.quorate.manager.observe.EndpointView;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.MemberUrls;
 import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 
 import java.net.URI;
@@ -50,15 +50,15 @@ public record PresentedCertificates(List<Usable> served, List<String> unread) {
     }
 
     private static PresentedCertificates read(
-            ExternalSpec access, Etcd etcd, ClusterView view, Duration timeout)
+            AdoptedAccess access, Etcd etcd, ClusterView view, Duration timeout)
             throws InterruptedException {
         List<Port> ports =
                 ports(access, view).stream()
                         .filter(port -> port.url().getScheme().equals("https"))
                         .sorted(Comparator.comparing(Port::owner))
                         .toList();
-        ExternalAuthorities authorities =
-                access.caFile().map(ExternalAuthorities::read).orElse(ExternalAuthorities.NONE);
+        AdoptedAuthorities authorities =
+                access.caFile().map(AdoptedAuthorities::read).orElse(AdoptedAuthorities.NONE);
         List<PresentedCertificates> results =
                 FanOut.threads(HANDSHAKES_MAX)
                         .map(ports, port -> handshake(etcd, port, authorities, view.at(), timeout));
@@ -89,7 +89,7 @@ public record PresentedCertificates(List<Usable> served, List<String> unread) {
                 .min(Comparator.comparing(Usable::notAfter));
     }
 
-    private static List<Port> ports(ExternalSpec access, ClusterView view) {
+    private static List<Port> ports(AdoptedAccess access, ClusterView view) {
         var ports = new ArrayList<Port>();
         if (view.membership().isEmpty()) {
             // Expired certificates may be why no member has returned the list.
@@ -149,7 +149,7 @@ public record PresentedCertificates(List<Usable> served, List<String> unread) {
     }
 
     private static PresentedCertificates handshake(
-            Etcd etcd, Port port, ExternalAuthorities authorities, Instant now, Duration timeout) {
+            Etcd etcd, Port port, AdoptedAuthorities authorities, Instant now, Duration timeout) {
         if (port.obstacle().isPresent()) {
             return failed(port, port.obstacle().get().text());
         }

@@ -6,7 +6,7 @@ import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.apply.MemberPreflight;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
-import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.host.ssh.AdoptedNode;
 import dev.quorate.manager.node.NodeAccess;
 import dev.quorate.manager.node.NodeHosts;
 import dev.quorate.manager.node.NodeObserver;
@@ -16,9 +16,9 @@ import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.observe.data.DataDiagnosis;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.preview.PlanPreview;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.state.LockManager.Role;
@@ -115,8 +115,8 @@ public final class AdoptedCluster extends Cluster {
     }
 
     /// Opens a kubeadm or systemd node, without contacting it.
-    public ExternalNode node(HostSpec host) {
-        return new ExternalNode(host, hostOwner(), opened.access().systemdUnit());
+    public AdoptedNode node(HostSpec host) {
+        return new AdoptedNode(host, hostOwner(), opened.access().systemdUnit());
     }
 
     /// Returns the access to the nodes. It connects on first use, because most commands need none.
@@ -127,7 +127,7 @@ public final class AdoptedCluster extends Cluster {
         return nodes;
     }
 
-    private NodeAccess connect(ExternalSpec access) {
+    private NodeAccess connect(AdoptedAccess access) {
         NodeHosts connected = connector().nodes().connect(hostOwner(), access);
         DataDiagnosis diagnosis = diagnosisOf(connected);
         return new NodeAccess(
@@ -228,7 +228,7 @@ public final class AdoptedCluster extends Cluster {
     public void narrow(List<HostSpec> hosts, List<URI> endpoints, List<String> leftOut)
             throws IOException {
         AdoptedSpec spec = spec();
-        ExternalSpec access = spec.access().withHosts(hosts).withEndpoints(endpoints);
+        AdoptedAccess access = spec.access().withHosts(hosts).withEndpoints(endpoints);
         write(spec.withAccess(access));
         state().write(KnownMembers.without(endpoints, leftOut, clock().instant()));
         context.narrowTo(access);

@@ -10,8 +10,8 @@ import dev.quorate.manager.claim.ManagerFence;
 import dev.quorate.manager.control.Cluster.Request;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.node.NodeExecutor;
+import dev.quorate.manager.observe.AdoptedObserver;
 import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.observe.ExternalObserver;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.observe.MemberView;
@@ -19,10 +19,10 @@ import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.observe.Probes;
 import dev.quorate.manager.observe.data.DataDiagnosis;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.state.LockManager.HeldLock;
 
 import java.io.IOException;
@@ -41,9 +41,9 @@ public final class AdoptedContext extends ClusterContext {
     private final AtomicBoolean siblingsProbed = new AtomicBoolean();
 
     /// The connection settings with which the cluster was opened, or to which it was narrowed.
-    private volatile ExternalSpec access;
+    private volatile AdoptedAccess access;
 
-    AdoptedContext(AdoptedCluster cluster, ExternalSpec access, FanOut fanOut) {
+    AdoptedContext(AdoptedCluster cluster, AdoptedAccess access, FanOut fanOut) {
         super(cluster.state(), cluster.etcd(), fanOut, cluster.clock());
         this.cluster = cluster;
         this.fence = cluster.newFence();
@@ -75,7 +75,7 @@ public final class AdoptedContext extends ClusterContext {
         return Optional.empty();
     }
 
-    void narrowTo(ExternalSpec narrowed) {
+    void narrowTo(AdoptedAccess narrowed) {
         access = narrowed;
     }
 
@@ -83,7 +83,7 @@ public final class AdoptedContext extends ClusterContext {
     ClusterView observe(Duration deadline, Duration retry)
             throws IOException, InterruptedException {
         var observer =
-                new ExternalObserver(
+                new AdoptedObserver(
                         new Probes(etcd(), retry), access.endpoints(), clock(), fanOut());
         KnownMembers known = knownMembers();
         ClusterView view = observer.observe(known, deadline);

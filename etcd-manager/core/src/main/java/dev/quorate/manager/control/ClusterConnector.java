@@ -12,7 +12,7 @@ import dev.quorate.manager.host.ssh.SshHost;
 import dev.quorate.manager.node.NodeHosts;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.data.DataDiagnosis;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
@@ -71,7 +71,7 @@ public record ClusterConnector(
 
     /// Creates the access to the nodes of an adopted cluster without contacting any of them.
     public interface NodesPort {
-        NodeHosts connect(SshHost.Owner owner, ExternalSpec access);
+        NodeHosts connect(SshHost.Owner owner, AdoptedAccess access);
 
         /// Updates the cluster's record with the progress of a restore on its nodes.
         default void catchUp(AdoptedCluster cluster) throws IOException, InterruptedException {}

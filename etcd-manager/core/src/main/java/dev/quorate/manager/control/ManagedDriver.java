@@ -10,7 +10,7 @@ import dev.quorate.manager.apply.StagedMembers;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.QuarantinedData;
 import dev.quorate.manager.host.RecordReading;
-import dev.quorate.manager.host.ssh.ExternalNode.Layout;
+import dev.quorate.manager.host.ssh.AdoptedNode.Layout;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;

@@ -4,7 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
-import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.host.ssh.AdoptedNode;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
@@ -121,7 +121,7 @@ record JoinRequirements(String cluster, HostSpec host, NodeFacts facts, ClusterV
         }
         Remedy renew =
                 facts.settings().setup().staticPod()
-                        ? ExternalNode.on(host, "kubeadm certs renew etcd-peer")
+                        ? AdoptedNode.on(host, "kubeadm certs renew etcd-peer")
                         : Remedy.check("renew the certificate");
         return unmet(
                 ErrorCode.CERT_EXPIRED,
@@ -154,7 +154,7 @@ record JoinRequirements(String cluster, HostSpec host, NodeFacts facts, ClusterV
                                 pod.kubectl("edit pvc")
                                         .withAll(storage.mounts())
                                         .comment("enlarge the volume"))
-                        .orElseGet(() -> ExternalNode.on(host, "df -h").withAll(storage.mounts()));
+                        .orElseGet(() -> AdoptedNode.on(host, "df -h").withAll(storage.mounts()));
         if (storage.freeBytes() < needed) {
             return unmet(
                     ErrorCode.HOST_CHECK_FAILED,

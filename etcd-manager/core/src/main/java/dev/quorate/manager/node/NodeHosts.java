@@ -4,7 +4,7 @@ import dev.quorate.manager.claim.HostClaims;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.observe.data.DataDiagnosis;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 
 import java.io.IOException;
@@ -21,7 +21,7 @@ public interface NodeHosts extends HostClaims.Tokens, DataDiagnosis.Source, Auto
     /// pods.
     ///
     /// @param api the cluster according to etcd's API, just observed
-    default List<HostSpec> hosts(ExternalSpec access, ClusterView api, Observer.Purpose purpose)
+    default List<HostSpec> hosts(AdoptedAccess access, ClusterView api, Observer.Purpose purpose)
             throws IOException, InterruptedException {
         return access.hosts();
     }

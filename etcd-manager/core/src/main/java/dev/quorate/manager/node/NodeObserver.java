@@ -26,7 +26,7 @@ import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.observe.NodeView.Problem;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.observe.data.DataDiagnosis;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -77,8 +77,8 @@ public final class NodeObserver {
         inspections.expire();
     }
 
-    /// @param api the view of [dev.quorate.manager.observe.ExternalObserver], just taken
-    public ClusterView addNodes(ClusterView api, ExternalSpec access, Observer.Purpose purpose)
+    /// @param api the view of [dev.quorate.manager.observe.AdoptedObserver], just taken
+    public ClusterView addNodes(ClusterView api, AdoptedAccess access, Observer.Purpose purpose)
             throws IOException, InterruptedException {
 
         NodeRecords records = NodeRecords.read(state);
@@ -224,7 +224,7 @@ public final class NodeObserver {
     /// Returns a client URL at which this machine can probe the node's member. Credentials for TLS
     /// are never sent in plain text, and another node's loopback address leads to this machine.
     private static Optional<URI> clientUrl(
-            HostSpec host, NodeFacts.Settings settings, ExternalSpec access) {
+            HostSpec host, NodeFacts.Settings settings, AdoptedAccess access) {
         String scheme = access.endpoints().getFirst().getScheme();
         Stream<URI> configured =
                 access.endpoints().stream()

@@ -6,9 +6,9 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -51,7 +51,7 @@ public sealed interface ProbeResult {
         }
 
         private Remedy adoptedRemedy(AdoptedSpec spec) {
-            ExternalSpec external = spec.access();
+            AdoptedAccess external = spec.access();
             Remedy update = Remedy.NONE;
             if (kind.concernsTls()) {
                 Stream<Path> files =
@@ -66,7 +66,7 @@ public sealed interface ProbeResult {
             } else if (kind == EtcdException.Kind.DENIED) {
                 update =
                         updateCredentials(
-                                external.login().stream().map(ExternalSpec.Login::passwordFile));
+                                external.login().stream().map(AdoptedAccess.Login::passwordFile));
             }
             return update.then(
                     Subcommand.CLUSTER_APPLY

@@ -15,7 +15,7 @@ import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanResult;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.model.RejoinProgress;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.List;
@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 
 /// Plans the operations on an adopted cluster. The owner decides its size and restarts its members,
 /// so an operation changes only the members that it names.
-record AdoptedPlanner(PlanContext context, ExternalSpec access) {
+record AdoptedPlanner(PlanContext context, AdoptedAccess access) {
     PlanResult plan() {
         Decision next =
                 checks().otherOwner()

@@ -15,8 +15,8 @@ import dev.quorate.manager.observe.Quorum;
 import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -508,7 +508,7 @@ record NodeChecks(PlanContext context) {
     }
 
     Refuse notInSpec(String member) {
-        ExternalSpec access =
+        AdoptedAccess access =
                 switch (context.spec()) {
                     case AdoptedSpec adopted -> adopted.access();
                     case ManagedSpec _ ->

@@ -8,10 +8,10 @@ import java.util.Set;
 
 /// The spec of an adopted cluster, whose owner chooses its size, its settings and its certificates.
 public record AdoptedSpec(
-        String name, ExternalSpec access, Policies policies, ReplacementSettings replacement)
+        String name, AdoptedAccess access, Policies policies, ReplacementSettings replacement)
         implements ClusterSpec {
     /// Returns a copy with other connection settings.
-    public AdoptedSpec withAccess(ExternalSpec wanted) {
+    public AdoptedSpec withAccess(AdoptedAccess wanted) {
         return new AdoptedSpec(name, wanted, policies, replacement);
     }
 

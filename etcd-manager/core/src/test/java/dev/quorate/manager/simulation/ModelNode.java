@@ -6,7 +6,7 @@ import dev.quorate.manager.node.NodeFacts;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.observe.NodeView.Activity;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.time.Duration;

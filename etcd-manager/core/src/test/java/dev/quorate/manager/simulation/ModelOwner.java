@@ -3,7 +3,7 @@ package dev.quorate.manager.simulation;
 import dev.quorate.manager.etcd.Etcd.ChangeOutcome;
 import dev.quorate.manager.etcd.Etcd.MembershipChange;
 import dev.quorate.manager.simulation.Entry.Change;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Duration;

@@ -18,7 +18,7 @@ import dev.quorate.manager.observe.NodeView.PodView;
 import dev.quorate.manager.observe.NodeView.Problem;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.simulation.ModelStatefulSet.Access;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 
 import org.jspecify.annotations.Nullable;
@@ -59,7 +59,7 @@ final class ModelPodHosts implements NodeHosts {
     }
 
     @Override
-    public List<HostSpec> hosts(ExternalSpec access, ClusterView api, Observer.Purpose wanted) {
+    public List<HostSpec> hosts(AdoptedAccess access, ClusterView api, Observer.Purpose wanted) {
         requireApi();
         etcd = api;
         purpose = wanted;
@@ -67,7 +67,7 @@ final class ModelPodHosts implements NodeHosts {
                 .mapToObj(owner::node)
                 .filter(node -> !isSurplus(node) || node.activity() != Activity.RUNNING)
                 .map(node ->
-                        ExternalSpec.host(
+                        AdoptedAccess.host(
                                 node.pod().name(),
                                 node.machine().spec().address(),
                                 Optional.empty()))

@@ -7,7 +7,7 @@ import dev.quorate.manager.etcd.Etcd.MembershipChange;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.simulation.Entry.Change;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -54,7 +54,7 @@ public final class ModelSite implements AutoCloseable {
     }
 
     /// Lets other software than Quorate create a cluster on the first hosts.
-    public ModelOwner install(ExternalSpec.Installation installation, int members) {
+    public ModelOwner install(AdoptedAccess.Installation installation, int members) {
         var owner = new ModelOwner(world, installation, members);
         owner.createCluster();
         return owner;

@@ -10,7 +10,7 @@ import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.repository.ControlPlaneFiles.Listing;
 import dev.quorate.backup.repository.ControlPlaneFiles.Version;
 import dev.quorate.backup.repository.NodeFiles;
-import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.host.ssh.AdoptedNode;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -195,7 +195,7 @@ public final class ClusterFiles {
     /// Compares a node with the files. Changes nothing.
     ///
     /// @throws OperatorException if the node belongs to a cluster, or has other keys
-    public Plan plan(ExternalNode node, Instant now) throws IOException, InterruptedException {
+    public Plan plan(AdoptedNode node, Instant now) throws IOException, InterruptedException {
         List<String> paths =
                 Stream.concat(files().entries().keySet().stream(), SIGNS_OF_USE.stream()).toList();
         return plan(node.host().name(), new NodeFileAccess(node).read(paths), now);
@@ -268,7 +268,7 @@ public final class ClusterFiles {
     }
 
     /// Writes the planned files. After an interruption, a new plan has the remaining ones.
-    public void write(ExternalNode node, Plan plan, NoticeListener progress)
+    public void write(AdoptedNode node, Plan plan, NoticeListener progress)
             throws IOException, InterruptedException {
         requireConsent();
         new NodeFileAccess(node).write(plan.files(), plan.quarantine());

@@ -18,13 +18,13 @@ import dev.quorate.backup.repository.ControlPlaneFiles.Version;
 import dev.quorate.backup.repository.NodeFiles;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.AdoptedCluster;
-import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.host.ssh.AdoptedNode;
 import dev.quorate.manager.replace.DataReplacement;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.SshTarget;
-import dev.quorate.restore.external.EtcdNode;
-import dev.quorate.restore.external.ExternalSteps;
+import dev.quorate.restore.adopted.AdoptedSteps;
+import dev.quorate.restore.adopted.EtcdNode;
 
 import org.jspecify.annotations.Nullable;
 
@@ -227,7 +227,7 @@ public final class ControlPlaneRebuild {
                         files.text(KubeadmNode.KUBELET_CONFIG)
                                 .flatMap(text ->
                                         KubeadmNode.embedded(text, "certificate-authority")))) {
-            throw ExternalSteps.wrongHosts(
+            throw AdoptedSteps.wrongHosts(
                     cluster,
                     "the kubelet on node %s has joined another cluster".formatted(node.name()));
         }
@@ -281,7 +281,7 @@ public final class ControlPlaneRebuild {
             throw ErrorCode.CONTROL_PLANE_INVALID.error(
                     "cannot rebuild node %s: its hostname is %s, but its certificates are for %s"
                             .formatted(node.name(), Text.printable(hostname), name),
-                    ExternalNode.on(node.shell().host(), "hostnamectl set-hostname " + name)
+                    AdoptedNode.on(node.shell().host(), "hostnamectl set-hostname " + name)
                             .or(
                                     Subcommand.BACKUP_EXPORT_FILES
                                             .on(cluster.name())
@@ -398,7 +398,7 @@ public final class ControlPlaneRebuild {
                 return false;
             }
         }
-        var copied = file.get().endsWith(ExternalSpec.COPIED_CLIENT_FILE);
+        var copied = file.get().endsWith(AdoptedAccess.COPIED_CLIENT_FILE);
         if (copied && !node.empty()) {
             var source = node.manifest().caFile().replaceFirst("[^/]*$", "healthcheck-client");
             var pem =
@@ -406,7 +406,7 @@ public final class ControlPlaneRebuild {
             var state = cluster.state();
             state.store()
                     .changeFiles(
-                            state.key(ExternalSpec.COPIED_CLIENT_FILE),
+                            state.key(AdoptedAccess.COPIED_CLIENT_FILE),
                             () -> DurableFiles.replace(file.get(), (pem + "\n").getBytes(UTF_8)));
         }
         return copied || file.get().startsWith("/etc/kubernetes");

@@ -1,9 +1,9 @@
 package dev.quorate.restore.kubeadm;
 
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.restore.external.EtcdNode;
-import dev.quorate.restore.external.RestartTiming;
-import dev.quorate.restore.external.ServerSettings;
+import dev.quorate.restore.adopted.EtcdNode;
+import dev.quorate.restore.adopted.RestartTiming;
+import dev.quorate.restore.adopted.ServerSettings;
 
 import java.util.List;
 import java.util.Optional;

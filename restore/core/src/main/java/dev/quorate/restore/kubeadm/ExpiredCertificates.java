@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.backup.repository.NodeFiles;
-import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.host.ssh.AdoptedNode;
 import dev.quorate.net.Urls;
 
 import java.io.ByteArrayInputStream;
@@ -50,7 +50,7 @@ record ExpiredCertificates(List<String> names, List<Remedy> commands, boolean bl
                                     + Optional.ofNullable(renewable.group(1))
                                             .orElse(renewable.group(2))
                                             .replace('/', '-');
-            commands.add(ExternalNode.on(node.shell().host(), command));
+            commands.add(AdoptedNode.on(node.shell().host(), command));
         }
         return new ExpiredCertificates(names, commands, blocking);
     }

@@ -12,12 +12,12 @@ import dev.quorate.Text;
 import dev.quorate.backup.repository.NodeFiles;
 import dev.quorate.certs.Tls;
 import dev.quorate.manager.control.AdoptedCluster;
-import dev.quorate.manager.host.ssh.ExternalNode;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.host.ssh.AdoptedNode;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.net.Urls;
-import dev.quorate.restore.external.EtcdNode;
-import dev.quorate.restore.external.ExternalSteps;
+import dev.quorate.restore.adopted.AdoptedSteps;
+import dev.quorate.restore.adopted.EtcdNode;
 
 import java.io.IOException;
 import java.lang.reflect.Member;
@@ -38,7 +38,7 @@ import java.util.stream.Collectors;
 /// A node on which the kubelet runs etcd as a static pod, with or without a control plane.
 ///
 /// @param empty whether the node lacks its files, so that the manifest is the saved one
-public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean runsApi, boolean empty)
+public record KubeadmNode(AdoptedNode shell, EtcdManifest manifest, boolean runsApi, boolean empty)
         implements EtcdNode {
     /// The directory from which the kubelet runs static pods.
     public static final String MANIFESTS = "/etc/kubernetes/manifests";
@@ -64,13 +64,13 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
     ///   manifest is missing, unusable or duplicated
     public static KubeadmNode read(AdoptedCluster cluster, HostSpec host, SavedFiles backups)
             throws IOException, InterruptedException {
-        ExternalNode shell = cluster.node(host);
+        AdoptedNode shell = cluster.node(host);
         return ofManifests(shell, cluster.spec().access(), manifestsOn(shell), backups);
     }
 
     /// Reads a node in order to change only its member. If the owner has written etcd's manifest
     /// again while it was stopped, that one counts.
-    public static KubeadmNode readMember(ExternalNode shell, ExternalSpec access)
+    public static KubeadmNode readMember(AdoptedNode shell, AdoptedAccess access)
             throws IOException, InterruptedException {
         HostSpec host = shell.host();
         Map<String, String> files = manifestsOn(shell);
@@ -78,7 +78,7 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
             files.remove(STOPPED_ETCD);
         } else if (!files.containsKey(STOPPED_ETCD)) {
             Remedy putBack =
-                    ExternalNode.on(host, "install -D -m 600 FILE " + STOPPED_ETCD)
+                    AdoptedNode.on(host, "install -D -m 600 FILE " + STOPPED_ETCD)
                             .comment(
                                     "on node %s, if you have moved it to FILE; move the other manifests back too"
                                             .formatted(host.name()));
@@ -100,21 +100,21 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
         Optional<NodeFiles> of(HostSpec host) throws IOException, InterruptedException;
     }
 
-    private static Map<String, String> manifestsOn(ExternalNode shell)
+    private static Map<String, String> manifestsOn(AdoptedNode shell)
             throws IOException, InterruptedException {
         var files = new TreeMap<String, String>();
         for (var line :
                 shell.call("inspect the control plane", "list_manifests").lines().toList()) {
             var fields = line.split(" ", -1);
             files.put(
-                    ExternalNode.decoded(fields[0]),
-                    fields.length > 1 ? ExternalNode.decoded(fields[1]) : "");
+                    AdoptedNode.decoded(fields[0]),
+                    fields.length > 1 ? AdoptedNode.decoded(fields[1]) : "");
         }
         return files;
     }
 
     private static KubeadmNode ofManifests(
-            ExternalNode shell, ExternalSpec access, Map<String, String> files, SavedFiles backups)
+            AdoptedNode shell, AdoptedAccess access, Map<String, String> files, SavedFiles backups)
             throws IOException, InterruptedException {
         HostSpec host = shell.host();
         var empty =
@@ -136,13 +136,13 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
                         : shell.read(etcd.caFile());
         requireCa(shell, access, etcd, ca);
         return new KubeadmNode(
-                shell.with(new ExternalNode.Layout(etcd.dataDir(), "", "")),
+                shell.with(new AdoptedNode.Layout(etcd.dataDir(), "", "")),
                 etcd,
                 hasApi(files),
                 empty);
     }
 
-    static void requireCa(ExternalNode shell, ExternalSpec access, EtcdManifest etcd, String pem)
+    static void requireCa(AdoptedNode shell, AdoptedAccess access, EtcdManifest etcd, String pem)
             throws IOException {
         if (access.caFile().isEmpty() || !hasAny(pem, access.caFile().get())) {
             throw ErrorCode.CONTROL_PLANE_INVALID.error(
@@ -194,7 +194,7 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
     }
 
     static Optional<String> embedded(String kubeconfig, String name) {
-        return setting(kubeconfig, name + "-data").map(ExternalNode::decoded);
+        return setting(kubeconfig, name + "-data").map(AdoptedNode::decoded);
     }
 
     @Override
@@ -251,7 +251,7 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
                             "%s on node %s is a second manifest for %s, so the kubelet would keep that pod running"
                                     .formatted(
                                             Text.printable(file.getKey()), host.name(), component),
-                            ExternalNode.on(
+                            AdoptedNode.on(
                                     host,
                                     "mv --backup=numbered %s /etc/kubernetes/"
                                             .formatted(ShellText.quoted(file.getKey()))));
@@ -273,7 +273,7 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
         return ErrorCode.CONTROL_PLANE_INVALID.error(
                 "Quorate cannot change the control plane: %s on node %s %s"
                         .formatted(path, host.name(), reason),
-                ExternalNode.on(host, "ls -lA " + MANIFESTS));
+                AdoptedNode.on(host, "ls -lA " + MANIFESTS));
     }
 
     @Override
@@ -328,7 +328,7 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
             if (why.isEmpty() || deadline.expired()) {
                 return Optional.of(why).filter(text -> !text.isEmpty()).map(Problem::new);
             }
-            Deadline.pause(ExternalSteps.POLL_INTERVAL);
+            Deadline.pause(AdoptedSteps.POLL_INTERVAL);
         }
         return Optional.empty();
     }
@@ -347,7 +347,7 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
         }
         var request =
                 HttpRequest.newBuilder(URI.create(server + "/readyz"))
-                        .timeout(ExternalSteps.PROBE_TIMEOUT);
+                        .timeout(AdoptedSteps.PROBE_TIMEOUT);
         try (var http = HttpClient.newBuilder().sslContext(tls).build()) {
             int status =
                     http.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode();
@@ -360,7 +360,7 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
 
     @Override
     public Remedy logCommand(String component) {
-        return ExternalNode.on(
+        return AdoptedNode.on(
                 shell.host(),
                 "sh -c 'tail -n 50 /var/log/pods/kube-system_%1$s-*/%1$s/*.log'"
                         .formatted(component));

@@ -6,7 +6,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.backup.repository.NodeFiles;
-import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.host.ssh.AdoptedNode;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.RancherServer;
 
@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 
 /// Reads and writes the files that a kubeadm node needs besides etcd's data. It also reads those of
 /// a k3s or RKE2 server.
-public record NodeFileAccess(ExternalNode shell) {
+public record NodeFileAccess(AdoptedNode shell) {
     /// A setting or a flag that names another file, as in an admission configuration or a drop-in.
     private static final Pattern REFERENCE =
             Pattern.compile(
@@ -96,7 +96,7 @@ public record NodeFileAccess(ExternalNode shell) {
         if (standard.text(token).orElse("").isBlank()) {
             throw ErrorCode.CONTROL_PLANE_INVALID.error(
                     "the server token %s is missing".formatted(token),
-                    ExternalNode.on(shell.host(), "ls -l").with(token));
+                    AdoptedNode.on(shell.host(), "ls -l").with(token));
         }
         List<String> named =
                 standard.entries().values().stream()
@@ -112,7 +112,7 @@ public record NodeFileAccess(ExternalNode shell) {
 
     private OperatorException incomplete(String reason) {
         return ErrorCode.CONTROL_PLANE_INVALID.error(
-                Text.printable(reason), ExternalNode.on(shell.host(), "ls -lAR /etc/kubernetes"));
+                Text.printable(reason), AdoptedNode.on(shell.host(), "ls -lAR /etc/kubernetes"));
     }
 
     /// Reads kubeadm's and the kubelet's files, and those that they name.

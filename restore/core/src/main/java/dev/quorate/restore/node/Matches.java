@@ -5,7 +5,7 @@ import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.node.NodeIdentity;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.Membership.Member;
-import dev.quorate.restore.external.EtcdNode;
+import dev.quorate.restore.adopted.EtcdNode;
 import dev.quorate.restore.systemd.SystemdNode;
 
 import java.util.HashMap;

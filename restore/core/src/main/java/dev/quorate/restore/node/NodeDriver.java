@@ -1,7 +1,7 @@
 package dev.quorate.restore.node;
 
 import static dev.quorate.manager.observe.FanOut.onAll;
-import static dev.quorate.restore.external.ExternalSteps.SWAP;
+import static dev.quorate.restore.adopted.AdoptedSteps.SWAP;
 
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
@@ -15,8 +15,8 @@ import dev.quorate.manager.apply.RestoredData.NewCluster;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.etcd.Endpoint;
-import dev.quorate.manager.host.ssh.ExternalNode;
-import dev.quorate.manager.host.ssh.ExternalNode.Layout;
+import dev.quorate.manager.host.ssh.AdoptedNode;
+import dev.quorate.manager.host.ssh.AdoptedNode.Layout;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.KnownMembers;
@@ -38,10 +38,10 @@ import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.net.Urls;
-import dev.quorate.restore.external.EtcdNode;
-import dev.quorate.restore.external.ExternalSteps;
-import dev.quorate.restore.external.ExternalSteps.Step;
-import dev.quorate.restore.external.RestartTiming;
+import dev.quorate.restore.adopted.AdoptedSteps;
+import dev.quorate.restore.adopted.AdoptedSteps.Step;
+import dev.quorate.restore.adopted.EtcdNode;
+import dev.quorate.restore.adopted.RestartTiming;
 import dev.quorate.restore.systemd.SystemdNode;
 
 import java.io.IOException;
@@ -85,7 +85,7 @@ public final class NodeDriver implements InPlaceDriver {
     private final AdoptedCluster cluster;
     private final Nodes nodes;
     private final ManagedDriver.Options options;
-    private final ExternalSteps steps;
+    private final AdoptedSteps steps;
 
     private final Step start;
     private final boolean api;
@@ -103,7 +103,7 @@ public final class NodeDriver implements InPlaceDriver {
         this.nodes = nodes;
         this.options = options;
 
-        this.steps = new ExternalSteps(cluster, options, clock, notes);
+        this.steps = new AdoptedSteps(cluster, options, clock, notes);
         this.start = nodes.usable().getFirst() instanceof SystemdNode ? START_UNITS : START_PODS;
         this.api = nodes.usable().stream().anyMatch(EtcdNode::runsApi);
     }
@@ -250,7 +250,7 @@ public final class NodeDriver implements InPlaceDriver {
             }
             case START -> steps.run(start, lock, () -> startEtcd(affected, deadline));
             case PUBLISH -> {
-                ExternalSteps.Action finish = () -> onAll(affected, node -> finish(node, deadline));
+                AdoptedSteps.Action finish = () -> onAll(affected, node -> finish(node, deadline));
                 if (api) {
                     steps.run(START_API, lock, finish);
                     apiReady = true;
@@ -315,7 +315,7 @@ public final class NodeDriver implements InPlaceDriver {
                 "%s on node %s".formatted(data, name),
                 shell.stagingBytes(),
                 bytes,
-                ExternalNode.on(shell.host(), "du -h -d 1 " + ShellText.quoted(data)));
+                AdoptedNode.on(shell.host(), "du -h -d 1 " + ShellText.quoted(data)));
     }
 
     private void stage(Intent.Restore request, ReplacementSnapshot source, HeldLock lock)

@@ -5,7 +5,7 @@ import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.FailureClassifier;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.WalReader;
-import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.host.ssh.AdoptedNode;
 import dev.quorate.manager.node.LogHeader;
 import dev.quorate.manager.node.NodeFacts;
 import dev.quorate.manager.observe.HostView;
@@ -68,7 +68,7 @@ public record NodeReport(Map<String, String> values) {
     /// @throws IOException if the output is malformed
     public Data data(List<String> mounts) throws IOException {
         try {
-            DataFiles files = DataFiles.parse(ExternalNode.decoded(value("files")));
+            DataFiles files = DataFiles.parse(AdoptedNode.decoded(value("files")));
             return new Data(storage(files, mounts), log(files));
         } catch (IllegalArgumentException malformed) {
             throw new IOException(MALFORMED, malformed);
@@ -80,7 +80,7 @@ public record NodeReport(Map<String, String> values) {
         if (!value("age").isEmpty()) {
             age = Optional.of(Duration.ofMillis(Long.parseLong(value("age"))));
         }
-        List<String> lastRun = HostFacts.logLines(ExternalNode.decoded(value("log")));
+        List<String> lastRun = HostFacts.logLines(AdoptedNode.decoded(value("log")));
         return new NodeFacts.Service(
                 NodeView.Activity.valueOf(value("activity")),
                 age,

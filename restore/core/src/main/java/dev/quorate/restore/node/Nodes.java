@@ -1,6 +1,6 @@
 package dev.quorate.restore.node;
 
-import static dev.quorate.restore.external.ExternalSteps.wrongHosts;
+import static dev.quorate.restore.adopted.AdoptedSteps.wrongHosts;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
@@ -10,7 +10,7 @@ import dev.quorate.SafetyCheck;
 import dev.quorate.Text;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.host.HostFacts;
-import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.host.ssh.AdoptedNode;
 import dev.quorate.manager.node.NodeIdentity;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.FanOut;
@@ -28,9 +28,9 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.net.Urls;
-import dev.quorate.restore.external.EtcdNode;
-import dev.quorate.restore.external.ExternalSteps;
-import dev.quorate.restore.external.MarkedData;
+import dev.quorate.restore.adopted.AdoptedSteps;
+import dev.quorate.restore.adopted.EtcdNode;
+import dev.quorate.restore.adopted.MarkedData;
 import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
 import dev.quorate.restore.kubeadm.KubeadmNode;
 import dev.quorate.restore.systemd.SystemdNode;
@@ -157,13 +157,13 @@ public record Nodes(
 
     /// Reports which data the nodes have. A mark from before the adoption is ignored.
     DataReport report() throws IOException, InterruptedException {
-        Map<EtcdNode, ExternalNode.Facts> facts = facts();
+        Map<EtcdNode, AdoptedNode.Facts> facts = facts();
         DataReport data = report(facts, false);
         // Only the quorum of the record's own members decides a phase.
         if (!data.runs(cluster.record().incarnation())) {
             return data;
         }
-        return report(facts, hasQuorum(cluster.observe(ExternalSteps.PROBE_TIMEOUT)));
+        return report(facts, hasQuorum(cluster.observe(AdoptedSteps.PROBE_TIMEOUT)));
     }
 
     DataReport report(ClusterView seen) throws IOException, InterruptedException {
@@ -179,17 +179,17 @@ public record Nodes(
         return report(facts(), false);
     }
 
-    private Map<EtcdNode, ExternalNode.Facts> facts() throws IOException, InterruptedException {
-        var found = new ConcurrentHashMap<EtcdNode, ExternalNode.Facts>();
+    private Map<EtcdNode, AdoptedNode.Facts> facts() throws IOException, InterruptedException {
+        var found = new ConcurrentHashMap<EtcdNode, AdoptedNode.Facts>();
         FanOut.onAll(usable, node -> found.put(node, node.shell().facts(node.etcd())));
         return found;
     }
 
-    private DataReport report(Map<EtcdNode, ExternalNode.Facts> found, boolean quorum)
+    private DataReport report(Map<EtcdNode, AdoptedNode.Facts> found, boolean quorum)
             throws IOException {
         var members = new ArrayList<MarkedData>();
         for (EtcdNode node : usable) {
-            ExternalNode.Facts facts = Objects.requireNonNull(found.get(node));
+            AdoptedNode.Facts facts = Objects.requireNonNull(found.get(node));
             var activity = Activity.of(facts.etcdEnabled() && quorum, facts.running());
             members.add(new MarkedData(placement(node), activity, facts.directories()));
         }

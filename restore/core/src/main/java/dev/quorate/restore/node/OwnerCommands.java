@@ -4,15 +4,15 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.Endpoint;
-import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.host.ssh.AdoptedNode;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.net.Urls;
-import dev.quorate.restore.external.EtcdNode;
+import dev.quorate.restore.adopted.EtcdNode;
 import dev.quorate.restore.kubeadm.KubeadmNode;
 import dev.quorate.restore.systemd.SystemdNode;
 
@@ -99,7 +99,7 @@ record OwnerCommands(Nodes nodes) {
                                                             .map(HostSpec::name)
                                                             .collect(Collectors.joining(", ")))));
             commands.add(
-                    ExternalSpec.saveReturnedWrites(
+                    AdoptedAccess.saveReturnedWrites(
                             nodes.cluster().name(),
                             nodes.cluster().record().inPlace().orElseThrow().revision()));
             commands.add(
@@ -153,7 +153,7 @@ record OwnerCommands(Nodes nodes) {
         EtcdNode first = nodes.usable().getFirst();
         HostSpec host = first.shell().host();
         if (first.runsApi()) {
-            return ExternalNode.on(
+            return AdoptedNode.on(
                             host, "kubectl --kubeconfig /etc/kubernetes/admin.conf delete node")
                     .withAll(left.stream().map(Peer::member).toList())
                     .then(
@@ -188,7 +188,7 @@ record OwnerCommands(Nodes nodes) {
         Remedy member = Subcommand.ETCDCTL.on(nodes.cluster().name()).with("--", "member");
         Remedy add =
                 member.with("add", node.member(), "--learner", "--peer-urls=" + node.peerUrl());
-        ExternalNode usual = nodes.usable().getFirst().shell();
+        AdoptedNode usual = nodes.usable().getFirst().shell();
         String old =
                 usual.layout().data()
                         + "/member"

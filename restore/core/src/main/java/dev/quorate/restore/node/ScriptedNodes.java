@@ -12,15 +12,15 @@ import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.QuarantineName;
-import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.host.ssh.AdoptedNode;
 import dev.quorate.manager.host.ssh.SshHost;
 import dev.quorate.manager.node.LogHeader;
 import dev.quorate.manager.node.NodeFacts;
 import dev.quorate.manager.node.NodeHosts;
 import dev.quorate.manager.observe.NodeView;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.restore.external.EtcdNode;
+import dev.quorate.restore.adopted.EtcdNode;
 import dev.quorate.restore.kubeadm.KubeadmNode;
 import dev.quorate.restore.systemd.SystemdNode;
 
@@ -50,18 +50,18 @@ public final class ScriptedNodes implements NodeHosts {
     private static final Duration DISK_CHECK_MAX = Duration.ofSeconds(3);
 
     private final SshHost.Owner manager;
-    private final ExternalSpec access;
+    private final AdoptedAccess access;
     private final Map<HostSpec, Known> known = new ConcurrentHashMap<>();
 
     private record Known(EtcdNode node, NodeFacts.Settings settings, Deadline validity) {}
 
-    public ScriptedNodes(SshHost.Owner manager, ExternalSpec access) {
+    public ScriptedNodes(SshHost.Owner manager, AdoptedAccess access) {
         this.manager = manager;
         this.access = access;
     }
 
-    private ExternalNode shell(HostSpec host) {
-        return new ExternalNode(host, manager, access.systemdUnit());
+    private AdoptedNode shell(HostSpec host) {
+        return new AdoptedNode(host, manager, access.systemdUnit());
     }
 
     @Override
@@ -115,7 +115,7 @@ public final class ScriptedNodes implements NodeHosts {
     }
 
     private EtcdNode read(HostSpec host) throws IOException, InterruptedException {
-        ExternalNode shell = shell(host);
+        AdoptedNode shell = shell(host);
         try {
             return shell.unit().isPresent()
                     ? SystemdNode.read(shell, shell.unit().get())
@@ -229,7 +229,7 @@ public final class ScriptedNodes implements NodeHosts {
     /// the log.
     @Override
     public List<String> log(HostSpec host, int linesMax) throws IOException, InterruptedException {
-        ExternalNode shell = shell(host);
+        AdoptedNode shell = shell(host);
         return HostFacts.logLines(
                 shell.call(
                         "read etcd's log",

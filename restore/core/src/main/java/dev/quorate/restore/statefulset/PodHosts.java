@@ -21,10 +21,10 @@ import dev.quorate.manager.observe.NodeView.Activity;
 import dev.quorate.manager.observe.NodeView.PodView;
 import dev.quorate.manager.observe.NodeView.Problem;
 import dev.quorate.manager.observe.Observer;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.StatefulSetSpec;
-import dev.quorate.restore.external.ExternalSteps;
+import dev.quorate.restore.adopted.AdoptedSteps;
 import dev.quorate.restore.kubernetes.KubeClient;
 import dev.quorate.restore.node.NodeReport;
 
@@ -100,7 +100,7 @@ public final class PodHosts implements NodeHosts {
 
     @Override
     public synchronized List<HostSpec> hosts(
-            ExternalSpec access, ClusterView etcd, Observer.Purpose wanted)
+            AdoptedAccess access, ClusterView etcd, Observer.Purpose wanted)
             throws IOException, InterruptedException {
         if (api == null) {
             api =
@@ -109,7 +109,7 @@ public final class PodHosts implements NodeHosts {
                             variables,
                             wanted == Observer.Purpose.CHANGE
                                     ? KubeClient.TIMEOUT
-                                    : ExternalSteps.PROBE_TIMEOUT);
+                                    : AdoptedSteps.PROBE_TIMEOUT);
         }
         PodSurvey found = PodSurvey.read(api, etcd);
         purpose = wanted;

@@ -9,7 +9,7 @@ import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.Waiting;
 import dev.quorate.manager.observe.MemberView;
-import dev.quorate.restore.external.ExternalSteps;
+import dev.quorate.restore.adopted.AdoptedSteps;
 import dev.quorate.restore.statefulset.PodStatus.Fault;
 
 import tools.jackson.databind.JsonNode;
@@ -97,7 +97,7 @@ final class PodStartup {
     /// Waits for etcd's quorum, and then for ready pods.
     ///
     /// @throws OperatorException at the deadline, or as soon as failing pods rule out a quorum
-    void await(ExternalSteps steps, Deadline deadline) throws IOException, InterruptedException {
+    void await(AdoptedSteps steps, Deadline deadline) throws IOException, InterruptedException {
         Optional<Problem> problem =
                 steps.awaitMembers(
                         deadline,
@@ -142,7 +142,7 @@ final class PodStartup {
                     awaited = true;
                     return;
                 }
-                Deadline.pause(ExternalSteps.POLL_INTERVAL);
+                Deadline.pause(AdoptedSteps.POLL_INTERVAL);
             }
         }
     }

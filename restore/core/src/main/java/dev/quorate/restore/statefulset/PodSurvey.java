@@ -8,7 +8,7 @@ import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.observe.NodeView.Problem;
 import dev.quorate.manager.observe.ProbeResult;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.net.Urls;
@@ -68,7 +68,7 @@ record PodSurvey(
     List<HostSpec> hosts() {
         return templates.values().stream()
                 .map(pod ->
-                        ExternalSpec.host(
+                        AdoptedAccess.host(
                                 pod.name(),
                                 peerUrl(pod).map(URI::create).map(Urls::host).orElse(pod.name()),
                                 Optional.empty()))

@@ -3,7 +3,7 @@ package dev.quorate.restore.statefulset;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.Tunnel;
 import dev.quorate.manager.spec.StatefulSetSpec;
-import dev.quorate.restore.external.ExternalSteps;
+import dev.quorate.restore.adopted.AdoptedSteps;
 import dev.quorate.restore.kubernetes.KubeStream;
 import dev.quorate.restore.kubernetes.Kubeconfig;
 
@@ -51,7 +51,7 @@ public final class PortForward implements Tunnel {
             throws IOException, InterruptedException {
         var api = CLIENTS.get(set);
         if (api == null) {
-            api = StatefulSetApi.connect(set, System.getenv(), ExternalSteps.PROBE_TIMEOUT);
+            api = StatefulSetApi.connect(set, System.getenv(), AdoptedSteps.PROBE_TIMEOUT);
             CLIENTS.put(set, api);
         }
         return api;

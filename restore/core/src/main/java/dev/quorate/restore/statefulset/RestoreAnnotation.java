@@ -10,7 +10,7 @@ import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.restore.external.ExternalSteps;
+import dev.quorate.restore.adopted.AdoptedSteps;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -80,7 +80,7 @@ public record RestoreAnnotation(
         var spec = cluster.spec().access().statefulSet();
         if (spec.isPresent() && cluster.state().writable()) {
             try (var api =
-                    StatefulSetApi.connect(spec.get(), variables, ExternalSteps.PROBE_TIMEOUT)) {
+                    StatefulSetApi.connect(spec.get(), variables, AdoptedSteps.PROBE_TIMEOUT)) {
                 // Recording an unfinished restore would suspend the backups of members that serve.
                 Optional<RestoreAnnotation> saved =
                         read(cluster, api.statefulSet())

@@ -1,8 +1,8 @@
 package dev.quorate.restore.statefulset;
 
 import static dev.quorate.manager.observe.FanOut.onAll;
-import static dev.quorate.restore.external.ExternalSteps.PROBE_TIMEOUT;
-import static dev.quorate.restore.external.ExternalSteps.SWAP;
+import static dev.quorate.restore.adopted.AdoptedSteps.PROBE_TIMEOUT;
+import static dev.quorate.restore.adopted.AdoptedSteps.SWAP;
 
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
@@ -16,8 +16,8 @@ import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.apply.RestoredData.NewCluster;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.ManagedDriver;
-import dev.quorate.manager.host.ssh.ExternalNode.Directory;
-import dev.quorate.manager.host.ssh.ExternalNode.Layout;
+import dev.quorate.manager.host.ssh.AdoptedNode.Directory;
+import dev.quorate.manager.host.ssh.AdoptedNode.Layout;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.Intent;
@@ -36,9 +36,9 @@ import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.LockManager;
 import dev.quorate.manager.state.LockManager.HeldLock;
-import dev.quorate.restore.external.ExternalSteps;
-import dev.quorate.restore.external.ExternalSteps.Step;
-import dev.quorate.restore.external.MarkedData;
+import dev.quorate.restore.adopted.AdoptedSteps;
+import dev.quorate.restore.adopted.AdoptedSteps.Step;
+import dev.quorate.restore.adopted.MarkedData;
 
 import org.jspecify.annotations.Nullable;
 
@@ -76,7 +76,7 @@ public final class StatefulSetDriver implements InPlaceDriver {
     private final StatefulSetMembers set;
     private final EtcdVersion lastVersion;
     private final VolumeJobs jobs;
-    private final ExternalSteps steps;
+    private final AdoptedSteps steps;
     private final Duration timeout;
     private final NoticeListener notes;
     private final Starting starting;
@@ -130,7 +130,7 @@ public final class StatefulSetDriver implements InPlaceDriver {
         this.lastVersion =
                 known.isPresent() ? known.get() : backedUp.read().orElseThrow(this::unknownVersion);
         this.jobs = new VolumeJobs(api);
-        this.steps = new ExternalSteps(cluster, options, clock, notes);
+        this.steps = new AdoptedSteps(cluster, options, clock, notes);
         this.timeout = options.timeout();
         this.notes = notes;
         this.starting = starting;

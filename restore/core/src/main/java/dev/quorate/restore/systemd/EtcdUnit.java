@@ -1,10 +1,10 @@
 package dev.quorate.restore.systemd;
 
-import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.host.ssh.AdoptedNode;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.restore.external.EtcdNode;
-import dev.quorate.restore.external.RestartTiming;
-import dev.quorate.restore.external.ServerSettings;
+import dev.quorate.restore.adopted.EtcdNode;
+import dev.quorate.restore.adopted.RestartTiming;
+import dev.quorate.restore.adopted.ServerSettings;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -121,7 +121,7 @@ record EtcdUnit(Map<String, List<String>> properties) {
                 .forEach(pair -> variables.put(pair[0], pair[1]));
         for (var file : all("Variables")) {
             var text =
-                    ExternalNode.decoded(file)
+                    AdoptedNode.decoded(file)
                             .replace("\r", "")
                             .replaceAll("(?m)^[ \\t]*[#;].*", "")
                             .replaceAll("\\\\\\R", "");
@@ -217,7 +217,7 @@ record EtcdUnit(Map<String, List<String>> properties) {
 
     /// Returns the directories and the account of the unit's etcd. The defaults are those of
     /// `server/embed/config.go` and `server/etcdmain/etcd.go`, etcd 3.6.
-    ExternalNode.Layout layout(ServerSettings settings) {
+    AdoptedNode.Layout layout(ServerSettings settings) {
         var data =
                 resolve(
                         settings.get("data-dir")
@@ -232,7 +232,7 @@ record EtcdUnit(Map<String, List<String>> properties) {
                                         || Path.of(data).startsWith(path))
                         .isEmpty(),
                 "has a --wal-dir that cannot be renamed");
-        return new ExternalNode.Layout(data, wal.orElse(""), user() + ":" + get("Group"));
+        return new AdoptedNode.Layout(data, wal.orElse(""), user() + ":" + get("Group"));
     }
 
     static EtcdNode.Member member(ServerSettings settings, EtcdVersion version) {

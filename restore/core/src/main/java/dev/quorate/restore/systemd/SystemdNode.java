@@ -6,11 +6,11 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
-import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.host.ssh.AdoptedNode;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.restore.external.EtcdNode;
-import dev.quorate.restore.external.ServerSettings;
+import dev.quorate.restore.adopted.EtcdNode;
+import dev.quorate.restore.adopted.ServerSettings;
 
 import java.io.IOException;
 import java.net.URI;
@@ -22,7 +22,7 @@ import java.util.Optional;
 ///
 /// @param etcd the name of the unit
 public record SystemdNode(
-        ExternalNode shell,
+        AdoptedNode shell,
         Member member,
         String etcd,
         List<String> clientUrls,
@@ -34,7 +34,7 @@ public record SystemdNode(
     ///
     /// @throws OperatorException if the node is unreachable, lacks the unit, or has one that
     ///   Quorate does not fully understand
-    public static SystemdNode read(ExternalNode shell, String name)
+    public static SystemdNode read(AdoptedNode shell, String name)
             throws IOException, InterruptedException {
         HostSpec host = shell.host();
 
@@ -51,7 +51,7 @@ public record SystemdNode(
                     .error(
                             "%s on node %s has changed since systemd read it"
                                     .formatted(name, host.name()),
-                            ExternalNode.on(host, "systemctl daemon-reload"))
+                            AdoptedNode.on(host, "systemctl daemon-reload"))
                     .as(Failure.REFUSED);
         }
         try {
@@ -109,11 +109,11 @@ public record SystemdNode(
         return refusal(shell, etcd, reason);
     }
 
-    private static OperatorException refusal(ExternalNode shell, String unit, String reason) {
+    private static OperatorException refusal(AdoptedNode shell, String unit, String reason) {
         return ErrorCode.UNIT_UNSUPPORTED.error(
                 "Quorate cannot change %s on node %s: %s"
                         .formatted(unit, shell.host().name(), Text.printable(reason)),
-                ExternalNode.on(shell.host(), "systemctl cat " + unit)
+                AdoptedNode.on(shell.host(), "systemctl cat " + unit)
                         .then(
                                 Subcommand.DR_RUNBOOK
                                         .on(shell.manager().cluster())
@@ -144,6 +144,6 @@ public record SystemdNode(
 
     @Override
     public Remedy logCommand(String component) {
-        return ExternalNode.on(shell.host(), "journalctl -u %s -n 50".formatted(etcd));
+        return AdoptedNode.on(shell.host(), "journalctl -u %s -n 50".formatted(etcd));
     }
 }

@@ -10,8 +10,8 @@ import dev.quorate.backup.snapshot.AuthState.User;
 import dev.quorate.certs.Tls;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.plan.model.Decision.Refuse;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.Login;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.Login;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -25,7 +25,7 @@ import java.util.Optional;
 /// common name of the client certificate (`server/auth/store.go`, AuthInfoFromTLS).
 ///
 /// @param cluster the name of the cluster whose data is replaced
-public record LoginCheck(String cluster, ExternalSpec access) {
+public record LoginCheck(String cluster, AdoptedAccess access) {
     private static final String ROOT = "root";
     private static final int NAMES_MAX = 10;
 

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.restore.external.EtcdNode;
-import dev.quorate.restore.external.RestartTiming;
+import dev.quorate.restore.adopted.EtcdNode;
+import dev.quorate.restore.adopted.RestartTiming;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -67,7 +67,7 @@ class KubeadmNodeTest {
     }
 
     private EtcdManifest check() {
-        return KubeadmNode.check(ExternalSpec.host("cp1", "192.0.2.11", Optional.empty()), files);
+        return KubeadmNode.check(AdoptedAccess.host("cp1", "192.0.2.11", Optional.empty()), files);
     }
 
     private void assertRefused(ErrorCode code, String problem) {

@@ -16,7 +16,7 @@ import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.host.HostFacts;
-import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.host.ssh.AdoptedNode;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.EndpointView;
 import dev.quorate.manager.observe.KnownMembers;
@@ -28,8 +28,8 @@ import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.directory.ManagerState;
-import dev.quorate.restore.external.EtcdNode;
-import dev.quorate.restore.external.RestartTiming;
+import dev.quorate.restore.adopted.EtcdNode;
+import dev.quorate.restore.adopted.RestartTiming;
 import dev.quorate.restore.systemd.SystemdNode;
 
 import org.junit.jupiter.api.AfterEach;
@@ -70,7 +70,7 @@ class NodesTest {
     private AdoptedCluster cluster;
 
     /// A node that is not a systemd unit, and whose state is known without asking it.
-    private record KnownNode(ExternalNode shell, Member member, boolean blocked)
+    private record KnownNode(AdoptedNode shell, Member member, boolean blocked)
             implements EtcdNode {
         @Override
         public List<String> clientUrls() {
@@ -159,7 +159,7 @@ class NodesTest {
                 RestartTiming.DEFAULT);
     }
 
-    private ExternalNode shell(int host) throws IOException {
+    private AdoptedNode shell(int host) throws IOException {
         return cluster.node(cluster.spec().access().hosts().get(host - 1));
     }
 

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.quorate.manager.host.ssh.ExternalNode;
-import dev.quorate.manager.host.ssh.ExternalNode.Layout;
+import dev.quorate.manager.host.ssh.AdoptedNode;
+import dev.quorate.manager.host.ssh.AdoptedNode.Layout;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.restore.external.ServerSettings;
+import dev.quorate.restore.adopted.ServerSettings;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -100,7 +100,7 @@ class EtcdUnitTest {
     /// Runs `describe` for a unit with `ExecStart=etcd`.
     private static EtcdUnit described(String searchPath) throws IOException {
         String script;
-        try (var in = ExternalNode.class.getResourceAsStream("systemd.sh")) {
+        try (var in = AdoptedNode.class.getResourceAsStream("systemd.sh")) {
             script = new String(in.readAllBytes(), UTF_8);
         }
         script +=

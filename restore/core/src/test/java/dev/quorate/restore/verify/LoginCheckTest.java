@@ -8,10 +8,10 @@ import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.certs.CertificateAuthority;
 import dev.quorate.certs.CertificateRequest;
 import dev.quorate.manager.plan.model.Decision.Refuse;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
-import dev.quorate.manager.spec.ExternalSpec.Login;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.Login;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -157,6 +157,7 @@ class LoginCheckTest {
         List<URI> endpoints = List.of(URI.create("https://192.0.2.1:2379"));
         return new LoginCheck(
                 "prod",
-                new ExternalSpec(endpoints, Optional.empty(), client, login, Installation.SYSTEMD));
+                new AdoptedAccess(
+                        endpoints, Optional.empty(), client, login, Installation.SYSTEMD));
     }
 }

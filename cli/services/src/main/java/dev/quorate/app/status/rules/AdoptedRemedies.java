@@ -10,7 +10,7 @@ import dev.quorate.manager.observe.EndpointView;
 import dev.quorate.manager.observe.MemberUrls;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.net.Urls;
@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 ///
 /// A removal always follows a step that stops etcd, because a removed node without data can
 /// bootstrap a cluster of its own.
-record AdoptedRemedies(ClusterFacts facts, ExternalSpec access) {
+record AdoptedRemedies(ClusterFacts facts, AdoptedAccess access) {
     /// Returns the commands for an unhealthy member, or empty if none applies.
     Optional<Remedy> repair(MemberStatus member) {
         if (!mayChangeMembers()) {

@@ -8,8 +8,8 @@ import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.observe.EndpointView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult.NoResponse;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.net.Urls;
@@ -33,7 +33,7 @@ final class AdoptedRules {
 
     private AdoptedRules() {}
 
-    private static Rule ifAdopted(BiFunction<ClusterFacts, ExternalSpec, List<Condition>> rule) {
+    private static Rule ifAdopted(BiFunction<ClusterFacts, AdoptedAccess, List<Condition>> rule) {
         return facts ->
                 switch (facts.spec()) {
                     case ManagedSpec _ -> List.of();
@@ -41,7 +41,7 @@ final class AdoptedRules {
                 };
     }
 
-    static List<Condition> separateClusters(ClusterFacts facts, ExternalSpec access) {
+    static List<Condition> separateClusters(ClusterFacts facts, AdoptedAccess access) {
         if (PodRules.pods(facts).stream().anyMatch(pod -> pod.cause() == PodFault.Cause.SEPARATE)) {
             // The condition of the pod says more.
             return List.of();
@@ -68,7 +68,7 @@ final class AdoptedRules {
         return conditions;
     }
 
-    static List<Condition> supersededEndpoints(ClusterFacts facts, ExternalSpec access) {
+    static List<Condition> supersededEndpoints(ClusterFacts facts, AdoptedAccess access) {
         var conditions = new ArrayList<Condition>();
         for (EndpointView endpoint : facts.view().endpoints()) {
             if (endpoint.probe() instanceof NoResponse(var reason, var _)
@@ -90,13 +90,13 @@ final class AdoptedRules {
                             last.remedy()
                                     .orElseThrow()
                                     .then(
-                                            ExternalSpec.saveReturnedWrites(
+                                            AdoptedAccess.saveReturnedWrites(
                                                     facts.name(), restored))));
         }
         return conditions;
     }
 
-    static Optional<Condition> twoVotersOnMoreNodes(ClusterFacts facts, ExternalSpec access) {
+    static Optional<Condition> twoVotersOnMoreNodes(ClusterFacts facts, AdoptedAccess access) {
         if (facts.view().voters().size() != 2
                 || RedundancyRules.minorityOfHosts(facts).isPresent()) {
             return Optional.empty();
@@ -115,7 +115,7 @@ final class AdoptedRules {
 
     /// Returns the highest number of nodes that any source knows of. An endpoint at which a member
     /// responds is no further node. It may be a load balancer.
-    private static int knownNodes(ClusterFacts facts, ExternalSpec access) {
+    private static int knownNodes(ClusterFacts facts, AdoptedAccess access) {
 
         int nodes = facts.view().voters().size();
         for (EndpointView endpoint : facts.view().endpoints()) {
@@ -138,8 +138,8 @@ final class AdoptedRules {
 
     /// Reports the members that would make `kubeadm join` fail. `kubeadm join` checks the health of
     /// every member, and then adds a learner. etcd allows only one learner by default.
-    static List<Condition> joinBlocked(ClusterFacts facts, ExternalSpec access) {
-        boolean kubeadm = access.installation() == ExternalSpec.Installation.KUBEADM;
+    static List<Condition> joinBlocked(ClusterFacts facts, AdoptedAccess access) {
+        boolean kubeadm = access.installation() == AdoptedAccess.Installation.KUBEADM;
         if (!kubeadm || Availability.of(facts) != Availability.AVAILABLE) {
             return List.of();
         }

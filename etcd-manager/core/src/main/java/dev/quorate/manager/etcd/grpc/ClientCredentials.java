@@ -6,9 +6,9 @@ import dev.quorate.certs.HandshakeResult;
 import dev.quorate.certs.Tls;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
-import dev.quorate.manager.spec.ExternalSpec.Login;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
+import dev.quorate.manager.spec.AdoptedAccess.Login;
 import dev.quorate.manager.spec.StatefulSetSpec;
 
 import io.netty.handler.ssl.SslContext;
@@ -45,7 +45,7 @@ public record ClientCredentials(
     }
 
     /// Returns the credentials of an adopted cluster.
-    public static ClientCredentials of(ExternalSpec spec) {
+    public static ClientCredentials of(AdoptedAccess spec) {
         return new ClientCredentials(
                 spec.usesTls(), spec.caFile(), spec.client(), spec.login(), spec.statefulSet());
     }

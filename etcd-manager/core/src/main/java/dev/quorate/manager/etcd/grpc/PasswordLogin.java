@@ -2,7 +2,7 @@ package dev.quorate.manager.etcd.grpc;
 
 import dev.quorate.ErrorText;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.spec.ExternalSpec.Login;
+import dev.quorate.manager.spec.AdoptedAccess.Login;
 
 import io.etcd.jetcd.api.AuthGrpc;
 import io.etcd.jetcd.api.AuthenticateRequest;

@@ -1,6 +1,6 @@
 package dev.quorate.manager.spec.codec;
 
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.DataDirectory;
@@ -43,7 +43,7 @@ record HostDraft(
     }
 
     HostSpec toExternal() {
-        return ExternalSpec.host(name.orElseThrow(), address.orElseThrow().text(), ssh);
+        return AdoptedAccess.host(name.orElseThrow(), address.orElseThrow().text(), ssh);
     }
 
     /// Rejects DNS names for this machine: `checkBindURLs` in etcd's `embed/config.go` requires an

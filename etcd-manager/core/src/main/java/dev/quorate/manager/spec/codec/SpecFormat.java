@@ -7,13 +7,13 @@ import static dev.quorate.manager.spec.codec.ValueType.integer;
 import static dev.quorate.manager.spec.codec.ValueType.size;
 
 import dev.quorate.certs.AlternativeName;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.EtcdSettings;
 import dev.quorate.manager.spec.ClusterSpec.Policies;
 import dev.quorate.manager.spec.ClusterSpec.ReplacementSettings;
 import dev.quorate.manager.spec.ClusterSpec.TlsSettings;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.Keys.Decoder;
 import dev.quorate.manager.spec.value.DurationText;
@@ -65,7 +65,7 @@ final class SpecFormat {
     private final Optional<ManagedSpec> current;
     private final Key<String> name;
     private final Keys<ClusterSpec> spec;
-    private final Decoder<ExternalSpec> external;
+    private final Decoder<AdoptedAccess> external;
     private final Key<EtcdVersion> version;
     private final Key<Integer> members;
     private final HostsFormat hosts;
@@ -92,7 +92,7 @@ final class SpecFormat {
         metadata.mapping.required = true;
         spec.mapping.required = true;
         external =
-                ExternalFormat.declare(
+                AdoptedAccessFormat.declare(
                         spec.mapping("external", "A cluster that Quorate does not manage.")
                                 .ifPresent(SpecFormat::externalPart));
         var managed = spec.ifManaged(SpecFormat::managedPart);
@@ -309,7 +309,7 @@ final class SpecFormat {
         };
     }
 
-    private static Optional<ExternalSpec> externalPart(ClusterSpec spec) {
+    private static Optional<AdoptedAccess> externalPart(ClusterSpec spec) {
         return switch (spec) {
             case ManagedSpec _ -> Optional.empty();
             case AdoptedSpec adopted -> Optional.of(adopted.access());

@@ -11,9 +11,9 @@ import dev.quorate.manager.observe.data.DataCheck;
 import dev.quorate.manager.observe.data.DataDiagnosis;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.spec.value.MemberId;
@@ -71,7 +71,7 @@ public final class StoredClusterState implements ClusterState, DataDiagnosis.Res
     private static final String PASSWORD = "password";
     public static final String COPIED_CA = "etcd-ca.crt";
     static final List<String> CREDENTIALS =
-            List.of(PASSWORD, COPIED_CA, ExternalSpec.COPIED_CLIENT_FILE);
+            List.of(PASSWORD, COPIED_CA, AdoptedAccess.COPIED_CLIENT_FILE);
     private static final String RESTORE_ABANDONED = "restore-abandoned";
 
     private final StateStore store;
@@ -313,7 +313,7 @@ public final class StoredClusterState implements ClusterState, DataDiagnosis.Res
 
     /// Returns the file for the client certificate and key that were copied from a node.
     public Path copiedClientFile() {
-        return directory.resolve(ExternalSpec.COPIED_CLIENT_FILE);
+        return directory.resolve(AdoptedAccess.COPIED_CLIENT_FILE);
     }
 
     /// Returns the members of an adopted cluster as last observed. A corrupt file counts as

@@ -6,7 +6,7 @@ import dev.quorate.Remedy;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
-import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
+import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
 
 import java.net.URI;
 import java.nio.file.Files;

@@ -1,8 +1,8 @@
-# The functions that ExternalNode runs on any node of an adopted cluster. The script of the installation follows, and
+# The functions that AdoptedNode runs on any node of an adopted cluster. The script of the installation follows, and
 # defines enabled, running, require_stoppable and stop_etcd. The arguments are etcd's data directory, its separate log
 # directory and the owner of both (each may be empty), and a function with its arguments. Each function can be
 # interrupted at any point and run again.
-# shellcheck disable=SC2154 # ExternalNode.java sets the fencing token.
+# shellcheck disable=SC2154 # AdoptedNode.java sets the fencing token.
 set -eu
 umask 077
 data=$1 wal=$2 owner=$3

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.quorate.manager.host.Upload;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,7 +21,7 @@ class LocalConnectionTest {
     void runsAScriptWithArgumentsAndAnUpload(@TempDir Path directory) throws Exception {
         assumeTrue(System.getProperty("user.name").equals("root"), "needs root");
         var source = Files.writeString(directory.resolve("source"), "content");
-        var host = ExternalSpec.host("cp1", "127.0.0.1", Optional.empty());
+        var host = AdoptedAccess.host("cp1", "127.0.0.1", Optional.empty());
 
         var result =
                 new SshConnection(host, directory)

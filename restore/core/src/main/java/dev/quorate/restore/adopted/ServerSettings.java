@@ -1,4 +1,4 @@
-package dev.quorate.restore.external;
+package dev.quorate.restore.adopted;
 
 import dev.quorate.net.Urls;
 

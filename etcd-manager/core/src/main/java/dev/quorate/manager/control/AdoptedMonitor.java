@@ -12,7 +12,7 @@ import java.util.Optional;
 
 /// Monitors an adopted cluster. While its spec asks for automatic repair, a [ClusterReconciler]
 /// takes over.
-public final class ExternalMonitor implements ClusterMonitor {
+public final class AdoptedMonitor implements ClusterMonitor {
     /// Nothing is repaired, so there is no need to poll as often as for a managed cluster.
     private static final Duration INTERVAL = Duration.ofSeconds(2);
 
@@ -25,7 +25,7 @@ public final class ExternalMonitor implements ClusterMonitor {
     private AdoptedCluster cluster;
 
     /// @param cluster closed with the monitor
-    public ExternalMonitor(AdoptedCluster cluster, ClusterReconciler.Supervisor daemon)
+    public AdoptedMonitor(AdoptedCluster cluster, ClusterReconciler.Supervisor daemon)
             throws IOException {
 
         this.cluster = cluster;

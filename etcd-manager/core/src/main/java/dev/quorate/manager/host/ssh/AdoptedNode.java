@@ -40,7 +40,7 @@ import java.util.stream.Stream;
 /// `node.sh` and of the installation's script. Every call can be repeated.
 ///
 /// @param unit the systemd unit that runs etcd; empty on a kubeadm node
-public record ExternalNode(
+public record AdoptedNode(
         HostSpec host, SshHost.Owner manager, Optional<String> unit, Layout layout) {
     private static final String TOKEN_LINKS = "/var/lib/quorate-etcd/claim.";
     private static final Duration CALL_MAX = Duration.ofMinutes(5);
@@ -53,13 +53,13 @@ public record ExternalNode(
     public record Layout(String data, String wal, String owner) {}
 
     /// Opens a node whose layout is not known yet.
-    public ExternalNode(HostSpec host, SshHost.Owner manager, Optional<String> unit) {
+    public AdoptedNode(HostSpec host, SshHost.Owner manager, Optional<String> unit) {
         this(host, manager, unit, new Layout("", "", ""));
     }
 
     /// Opens a kubeadm node that no manager has adopted. No claim is recorded there, and a node
     /// that a manager has claimed refuses all changes.
-    public static ExternalNode unadopted(
+    public static AdoptedNode unadopted(
             HostSpec host, Path stateRoot, String cluster, InstantSource clock) {
         var claimant =
                 new Claimant() {
@@ -81,14 +81,14 @@ public record ExternalNode(
                     throw new IllegalStateException(
                             "Quorate issues no certificates for a kubeadm node");
                 };
-        return new ExternalNode(
+        return new AdoptedNode(
                 host,
                 new SshHost.Owner(stateRoot, cluster, "", noCertificates, claimant, clock),
                 Optional.empty());
     }
 
-    public ExternalNode with(Layout found) {
-        return new ExternalNode(host, manager, unit, found);
+    public AdoptedNode with(Layout found) {
+        return new AdoptedNode(host, manager, unit, found);
     }
 
     /// Returns a command for the operator to run as root on a node.

@@ -7,10 +7,10 @@ import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.CreatedCluster;
 import dev.quorate.tests.support.Directories;
-import dev.quorate.tests.support.ExternalEtcd;
-import dev.quorate.tests.support.ExternalEtcd.Transport;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.Relay;
+import dev.quorate.tests.support.UnmanagedEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd.Transport;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -33,7 +33,7 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /// Tests that `cluster status` does not mistake a load balancer, a proxy or a refusal for an
 /// outage, and that it notices real faults.
-class ExternalStatusIT {
+class AdoptedStatusIT {
     private static final String VERSION = "3.6.16";
 
     @RegisterExtension private final Quorate quorate = Quorate.forTheClass();
@@ -65,7 +65,9 @@ class ExternalStatusIT {
 
     @Test
     void membersBehindALoadBalancerAreUnknownUntilTheyAnswerAtTheirOwnAddress() throws Exception {
-        try (var etcd = ExternalEtcd.start(VERSION, directory.resolve("etcd"), 3, Transport.PLAIN);
+        try (var etcd =
+                        UnmanagedEtcd.start(
+                                VERSION, directory.resolve("etcd"), 3, Transport.PLAIN);
                 var balancer = Relay.roundRobin(etcd.endpoints())) {
             for (var member : etcd.members()) {
                 etcd.advertise(member, "http://127.0.0.1:" + TestPorts.free());
@@ -95,7 +97,7 @@ class ExternalStatusIT {
     @Test
     void memberThatServedAVirtualAddressIsUnreachableAfterItStops() throws Exception {
         try (var etcd =
-                ExternalEtcd.start(VERSION, directory.resolve("etcd"), 3, Transport.PLAIN)) {
+                UnmanagedEtcd.start(VERSION, directory.resolve("etcd"), 3, Transport.PLAIN)) {
             var holder = new AtomicReference<>(etcd.member(1).endpoint());
             try (var address = Relay.to(holder::get, _ -> Relay.Wire.GOOD)) {
                 adopt(List.of("--endpoints=http://" + address.endpoint())).expect(0);
@@ -112,7 +114,7 @@ class ExternalStatusIT {
     @Test
     void namesAGrpcProxyAtAdoptionAndLater() throws Exception {
         try (var etcd =
-                ExternalEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.PLAIN)) {
+                UnmanagedEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.PLAIN)) {
             var member = etcd.endpoints().getFirst();
             etcd.advertise(etcd.member(1), "http://127.0.0.1:" + TestPorts.free());
             String address;
@@ -141,7 +143,7 @@ class ExternalStatusIT {
     @Test
     void removedNodeThatBootstrapsAnEmptyClusterIsCritical() throws Exception {
         try (var etcd =
-                ExternalEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.PLAIN)) {
+                UnmanagedEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.PLAIN)) {
             etcd.addMember();
             etcd.addMember();
             etcd.etcdctl("put", "key", "value");
@@ -177,7 +179,7 @@ class ExternalStatusIT {
     @Test
     void namesALearnerThatBlocksKubeadmJoin() throws Exception {
         try (var etcd =
-                ExternalEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.PLAIN)) {
+                UnmanagedEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.PLAIN)) {
             adopt(List.of("--endpoints=" + etcd.member(1).clientUrl(), "--installation=kubeadm"))
                     .expect(0);
 
@@ -202,8 +204,8 @@ class ExternalStatusIT {
         Path data = directory.resolve("etcd");
         try (var etcd =
                 tls
-                        ? ExternalEtcd.startWithPeerTls(VERSION, data, 3)
-                        : ExternalEtcd.start(VERSION, data, 3, Transport.PLAIN)) {
+                        ? UnmanagedEtcd.startWithPeerTls(VERSION, data, 3)
+                        : UnmanagedEtcd.start(VERSION, data, 3, Transport.PLAIN)) {
             // As with k0s, every member's client URL leads to the local member.
             etcd.restartWith("--advertise-client-urls=" + etcd.member(1).clientUrl());
             var flags = new ArrayList<>(etcd.adoptFlags());
@@ -232,13 +234,13 @@ class ExternalStatusIT {
     @Test
     void namesARefusedPassword() throws Exception {
         try (var etcd =
-                ExternalEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.PLAIN)
+                UnmanagedEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.PLAIN)
                         .enableAuth()) {
             adopt(etcd.adoptFlags()).expect(0);
 
             Files.writeString(etcd.passwordFile(), "outdated\n");
             assertRefused("authentication failed", etcd.passwordFile());
-            Files.writeString(etcd.passwordFile(), ExternalEtcd.PASSWORD);
+            Files.writeString(etcd.passwordFile(), UnmanagedEtcd.PASSWORD);
             status().expect(0);
         }
     }
@@ -246,7 +248,7 @@ class ExternalStatusIT {
     @Test
     void namesRefusedCertificates() throws Exception {
         try (var etcd =
-                ExternalEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.MUTUAL_TLS)) {
+                UnmanagedEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.MUTUAL_TLS)) {
             adopt(etcd.adoptFlags()).expect(0);
             var old = Files.createDirectory(directory.resolve("old"));
             for (var file : List.of(etcd.caFile(), etcd.certFile(), etcd.keyFile())) {
@@ -261,7 +263,7 @@ class ExternalStatusIT {
         }
     }
 
-    private Process proxy(ExternalEtcd etcd, String address, String... flags) throws IOException {
+    private Process proxy(UnmanagedEtcd etcd, String address, String... flags) throws IOException {
         var command =
                 new ArrayList<>(
                         List.of(
@@ -283,7 +285,7 @@ class ExternalStatusIT {
     @ValueSource(booleans = {true, false})
     void refusesAnEndpointThatShowsOtherKeysThanItsSnapshot(boolean outside) throws Exception {
         try (var etcd =
-                ExternalEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.PLAIN)) {
+                UnmanagedEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.PLAIN)) {
             etcd.etcdctl("put", "tenant/key", "value");
             etcd.etcdctl("put", outside ? "other" : "tenant/other", "value");
             var address = "127.0.0.1:" + TestPorts.free();
@@ -310,7 +312,7 @@ class ExternalStatusIT {
     void comparesTheKeysOfABusyClusterWithAuthenticationAndAnEndpointDown(String version)
             throws Exception {
         try (var etcd =
-                        ExternalEtcd.start(
+                        UnmanagedEtcd.start(
                                         version, directory.resolve("etcd"), 1, Transport.MUTUAL_TLS)
                                 .enableAuth();
                 var client =

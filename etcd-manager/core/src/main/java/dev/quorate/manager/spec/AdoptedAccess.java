@@ -25,7 +25,7 @@ import java.util.function.UnaryOperator;
 /// @param hosts the nodes on which Quorate may run commands; see [#host]
 /// @param statefulSet present if the installation is `STATEFULSET`
 /// @param unit the systemd unit that runs etcd, if the spec names it; see [#systemdUnit]
-public record ExternalSpec(
+public record AdoptedAccess(
         List<URI> endpoints,
         Optional<Path> caFile,
         Optional<ClientCertificate> client,
@@ -38,13 +38,13 @@ public record ExternalSpec(
     /// The name of the file, in the cluster's state, with a client certificate and key from a node.
     public static final String COPIED_CLIENT_FILE = "etcd-client.pem";
 
-    public ExternalSpec {
+    public AdoptedAccess {
         endpoints = List.copyOf(endpoints);
         hosts = List.copyOf(hosts);
     }
 
     /// Creates settings that were not discovered.
-    public ExternalSpec(
+    public AdoptedAccess(
             List<URI> endpoints,
             Optional<Path> caFile,
             Optional<ClientCertificate> client,
@@ -66,7 +66,7 @@ public record ExternalSpec(
     }
 
     /// Creates the settings of a cluster that is not a StatefulSet.
-    public ExternalSpec(
+    public AdoptedAccess(
             List<URI> endpoints,
             Optional<Path> caFile,
             Optional<ClientCertificate> client,
@@ -85,7 +85,7 @@ public record ExternalSpec(
     }
 
     /// Creates settings without hosts.
-    public ExternalSpec(
+    public AdoptedAccess(
             List<URI> endpoints,
             Optional<Path> caFile,
             Optional<ClientCertificate> client,
@@ -104,34 +104,34 @@ public record ExternalSpec(
     }
 
     /// Returns only the settings that a connection to etcd needs.
-    public ExternalSpec withoutHosts() {
+    public AdoptedAccess withoutHosts() {
         return withHosts(List.of()).withLayout(NodeLayout.UNKNOWN);
     }
 
-    public ExternalSpec withHosts(List<HostSpec> wanted) {
-        return new ExternalSpec(
+    public AdoptedAccess withHosts(List<HostSpec> wanted) {
+        return new AdoptedAccess(
                 endpoints, caFile, client, login, installation, wanted, statefulSet, unit, layout);
     }
 
-    public ExternalSpec withEndpoints(List<URI> wanted) {
-        return new ExternalSpec(
+    public AdoptedAccess withEndpoints(List<URI> wanted) {
+        return new AdoptedAccess(
                 wanted, caFile, client, login, installation, hosts, statefulSet, unit, layout);
     }
 
-    public ExternalSpec withCredentials(
+    public AdoptedAccess withCredentials(
             Optional<Path> ca, Optional<ClientCertificate> certificate, Optional<Login> user) {
-        return new ExternalSpec(
+        return new AdoptedAccess(
                 endpoints, ca, certificate, user, installation, hosts, statefulSet, unit, layout);
     }
 
-    public ExternalSpec withStatefulSet(Optional<StatefulSetSpec> wanted) {
-        return new ExternalSpec(
+    public AdoptedAccess withStatefulSet(Optional<StatefulSetSpec> wanted) {
+        return new AdoptedAccess(
                 endpoints, caFile, client, login, installation, hosts, wanted, unit, layout);
     }
 
     /// @param service ignored unless systemd runs this installation
-    public ExternalSpec withInstallation(Installation wanted, Optional<String> service) {
-        return new ExternalSpec(
+    public AdoptedAccess withInstallation(Installation wanted, Optional<String> service) {
+        return new AdoptedAccess(
                 endpoints,
                 caFile,
                 client,
@@ -143,8 +143,8 @@ public record ExternalSpec(
                 layout);
     }
 
-    public ExternalSpec withLayout(NodeLayout wanted) {
-        return new ExternalSpec(
+    public AdoptedAccess withLayout(NodeLayout wanted) {
+        return new AdoptedAccess(
                 endpoints, caFile, client, login, installation, hosts, statefulSet, unit, wanted);
     }
 
@@ -158,7 +158,7 @@ public record ExternalSpec(
 
     /// Takes the layout from a discovery, the installation unless this one is more specific, and
     /// the unit unless it is known.
-    public ExternalSpec completedBy(ExternalSpec found) {
+    public AdoptedAccess completedBy(AdoptedAccess found) {
         boolean lessSpecific =
                 found.installation == Installation.OTHER
                         || (found.installation == Installation.SYSTEMD
@@ -224,8 +224,8 @@ public record ExternalSpec(
     }
 
     /// Replaces the path of every credential file.
-    public ExternalSpec withFiles(UnaryOperator<Path> change) {
-        return new ExternalSpec(
+    public AdoptedAccess withFiles(UnaryOperator<Path> change) {
+        return new AdoptedAccess(
                 endpoints,
                 caFile.map(change),
                 client.map(files ->

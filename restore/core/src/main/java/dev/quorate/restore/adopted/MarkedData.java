@@ -1,6 +1,6 @@
-package dev.quorate.restore.external;
+package dev.quorate.restore.adopted;
 
-import dev.quorate.manager.host.ssh.ExternalNode.Directory;
+import dev.quorate.manager.host.ssh.AdoptedNode.Directory;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.replace.DataReport;
 import dev.quorate.manager.replace.DataReport.Activity;

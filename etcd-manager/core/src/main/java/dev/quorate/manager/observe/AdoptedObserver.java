@@ -33,8 +33,8 @@ import java.util.stream.Stream;
 /// may be unreachable or lead to a different etcd: every k0s member advertises 127.0.0.1.
 ///
 /// @param seeds the endpoints in the spec
-public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock, FanOut fanOut) {
-    private static final Logger LOG = LoggerFactory.getLogger(ExternalObserver.class);
+public record AdoptedObserver(Probes etcd, List<URI> seeds, InstantSource clock, FanOut fanOut) {
+    private static final Logger LOG = LoggerFactory.getLogger(AdoptedObserver.class);
 
     /// etcd's gRPC proxy forwards the status, but lists only itself, without a header
     /// (`server/proxy/grpcproxy/cluster.go`, 3.6).
@@ -150,7 +150,7 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
             }
         }
         var once = new Probes(etcd.etcd(), Duration.ZERO);
-        ClusterView all = new ExternalObserver(once, wider, clock, fanOut).observe(known, deadline);
+        ClusterView all = new AdoptedObserver(once, wider, clock, fanOut).observe(known, deadline);
         return all.voters().size() > 1 ? all : alone;
     }
 

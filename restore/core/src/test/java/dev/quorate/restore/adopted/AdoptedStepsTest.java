@@ -1,4 +1,4 @@
-package dev.quorate.restore.external;
+package dev.quorate.restore.adopted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
@@ -34,9 +34,9 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-class ExternalStepsTest {
+class AdoptedStepsTest {
     private Cluster cluster;
-    private ExternalSteps steps;
+    private AdoptedSteps steps;
 
     @BeforeEach
     void prepareAStoppedCluster(@TempDir Path root) throws IOException {
@@ -57,7 +57,7 @@ class ExternalStepsTest {
                         Duration.ofMinutes(1),
                         false,
                         OperationListener.none());
-        steps = new ExternalSteps(cluster, options, clock, new NoticeListener() {});
+        steps = new AdoptedSteps(cluster, options, clock, new NoticeListener() {});
     }
 
     @AfterEach

@@ -2,8 +2,8 @@ package dev.quorate.manager.spec.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.spec.AdoptedSpec;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /// Tests the `external` section of a spec.
-class ExternalSpecTest {
+class AdoptedAccessTest {
     private static final SpecReader READER = new SpecReader(Path.of("/store"));
     private static final String SPEC =
             """

@@ -1,9 +1,9 @@
-package dev.quorate.restore.external;
+package dev.quorate.restore.adopted;
 
 import dev.quorate.Deadline;
 import dev.quorate.Problem;
 import dev.quorate.Remedy;
-import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.host.ssh.AdoptedNode;
 import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
@@ -56,7 +56,7 @@ public interface EtcdNode {
         }
     }
 
-    ExternalNode shell();
+    AdoptedNode shell();
 
     Member member();
 

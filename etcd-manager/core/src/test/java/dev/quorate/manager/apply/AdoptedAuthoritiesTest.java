@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
-class ExternalAuthoritiesTest {
+class AdoptedAuthoritiesTest {
     private static final Instant NOW = Instant.parse("2027-01-01T00:00:00Z");
 
     private final CertificateAuthority issuer = authority(300);
@@ -29,7 +29,7 @@ class ExternalAuthoritiesTest {
     @Test
     void ignoresAReplacedCaWithTheSameName() {
         var file =
-                new ExternalAuthorities(
+                new AdoptedAuthorities(
                         List.of(replaced, issuer.certificate(), authority(900).certificate()));
 
         assertThat(file.firstToExpireAbove(served, NOW))
@@ -39,7 +39,7 @@ class ExternalAuthoritiesTest {
 
     @Test
     void knowsNoExpiryWithoutTheIssuer() {
-        assertThat(new ExternalAuthorities(List.of(replaced)).firstToExpireAbove(served, NOW))
+        assertThat(new AdoptedAuthorities(List.of(replaced)).firstToExpireAbove(served, NOW))
                 .isEmpty();
     }
 }

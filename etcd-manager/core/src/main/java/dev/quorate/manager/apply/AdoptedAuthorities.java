@@ -17,13 +17,13 @@ import java.util.Optional;
 
 /// The CA certificates in the CA file of an adopted cluster. The file may also have the CAs of
 /// other systems, or a replaced CA, whose expiry does not matter.
-record ExternalAuthorities(List<X509Certificate> certificates) {
-    static final ExternalAuthorities NONE = new ExternalAuthorities(List.of());
+record AdoptedAuthorities(List<X509Certificate> certificates) {
+    static final AdoptedAuthorities NONE = new AdoptedAuthorities(List.of());
 
     /// Returns [#NONE] if the file is unreadable. The failed connection reports that.
-    static ExternalAuthorities read(Path file) {
+    static AdoptedAuthorities read(Path file) {
         try {
-            return new ExternalAuthorities(Tls.certificates(file));
+            return new AdoptedAuthorities(Tls.certificates(file));
         } catch (OperatorException | IOException _) {
             return NONE;
         }

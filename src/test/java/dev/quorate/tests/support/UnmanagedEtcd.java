@@ -7,7 +7,7 @@ import dev.quorate.certs.CertificateAuthority;
 import dev.quorate.certs.CertificateRequest;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 
 /// A cluster of real etcd processes that Quorate did not create, with the actions of its owner.
 /// Members are named m1, m2, ... Closing it kills the processes.
-public final class ExternalEtcd implements AutoCloseable {
+public final class UnmanagedEtcd implements AutoCloseable {
     /// The user that [#enableAuth] creates, and the common name of the client certificate.
     public static final String USER = "root";
 
@@ -65,7 +65,7 @@ public final class ExternalEtcd implements AutoCloseable {
     private boolean peerTls;
     private int created;
 
-    private ExternalEtcd(String version, Path directory, Transport transport, List<String> flags)
+    private UnmanagedEtcd(String version, Path directory, Transport transport, List<String> flags)
             throws IOException {
         this.programs = AdoptedRelease.binaries(version);
         this.directory = directory.toAbsolutePath();
@@ -77,22 +77,22 @@ public final class ExternalEtcd implements AutoCloseable {
     ///
     /// @param directory is created if missing; the caller deletes it
     /// @param extraFlags flags for every member, which override the fixture's own
-    public static ExternalEtcd start(
+    public static UnmanagedEtcd start(
             String version, Path directory, int count, Transport transport, String... extraFlags)
             throws IOException {
-        return start(new ExternalEtcd(version, directory, transport, List.of(extraFlags)), count);
+        return start(new UnmanagedEtcd(version, directory, transport, List.of(extraFlags)), count);
     }
 
     /// Starts a cluster with mutual TLS for clients and for peers. [#issue] replaces the
     /// certificate `peer`.
-    public static ExternalEtcd startWithPeerTls(String version, Path directory, int count)
+    public static UnmanagedEtcd startWithPeerTls(String version, Path directory, int count)
             throws IOException {
-        var cluster = new ExternalEtcd(version, directory, Transport.MUTUAL_TLS, List.of());
+        var cluster = new UnmanagedEtcd(version, directory, Transport.MUTUAL_TLS, List.of());
         cluster.peerTls = true;
         return start(cluster, count);
     }
 
-    private static ExternalEtcd start(ExternalEtcd cluster, int count) throws IOException {
+    private static UnmanagedEtcd start(UnmanagedEtcd cluster, int count) throws IOException {
         Runtime.getRuntime().addShutdownHook(cluster.atExit);
         try {
             Files.createDirectories(cluster.directory);
@@ -110,7 +110,7 @@ public final class ExternalEtcd implements AutoCloseable {
 
     /// Creates [#USER] with the root role and enables authentication. From then on, [#spec],
     /// [#adoptFlags] and [#etcdctl] log in with the password.
-    public ExternalEtcd enableAuth() throws IOException, InterruptedException {
+    public UnmanagedEtcd enableAuth() throws IOException, InterruptedException {
         etcdctl("user", "add", USER + ":" + PASSWORD);
         etcdctl("role", "add", "root");
         etcdctl("user", "grant-role", USER, "root");
@@ -161,14 +161,14 @@ public final class ExternalEtcd implements AutoCloseable {
     }
 
     /// Returns a spec with the client URLs of all current members.
-    public ExternalSpec spec() {
-        return new ExternalSpec(
+    public AdoptedAccess spec() {
+        return new AdoptedAccess(
                 urls(),
                 Optional.of(caFile()).filter(_ -> transport != Transport.PLAIN),
-                Optional.of(new ExternalSpec.ClientCertificate(certFile(), keyFile()))
+                Optional.of(new AdoptedAccess.ClientCertificate(certFile(), keyFile()))
                         .filter(_ -> transport == Transport.MUTUAL_TLS),
-                Optional.of(new ExternalSpec.Login(USER, passwordFile())).filter(_ -> auth),
-                ExternalSpec.Installation.OTHER);
+                Optional.of(new AdoptedAccess.Login(USER, passwordFile())).filter(_ -> auth),
+                AdoptedAccess.Installation.OTHER);
     }
 
     public ClientCredentials credentials() {
@@ -367,7 +367,7 @@ public final class ExternalEtcd implements AutoCloseable {
 
     /// Writes `NAME.crt` and `NAME.key`, valid for a year and for `localhost`, 127.0.0.1 and ::1.
     /// The names `server` and `client` replace the certificates in use.
-    public ExternalSpec.ClientCertificate issue(
+    public AdoptedAccess.ClientCertificate issue(
             String name, String commonName, Instant issued, String... moreHosts)
             throws IOException {
         var names =
@@ -381,7 +381,7 @@ public final class ExternalEtcd implements AutoCloseable {
         }
         var pair = ca.issue(new CertificateRequest(commonName, names, VALIDITY), issued);
         var files =
-                new ExternalSpec.ClientCertificate(
+                new AdoptedAccess.ClientCertificate(
                         directory.resolve(name + ".crt"), directory.resolve(name + ".key"));
         replace(files.keyFile(), pem("PRIVATE KEY", pair.key().getEncoded()));
         replace(files.certFile(), pem("CERTIFICATE", encoded(pair.certificate())));

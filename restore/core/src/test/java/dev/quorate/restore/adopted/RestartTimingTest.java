@@ -1,4 +1,4 @@
-package dev.quorate.restore.external;
+package dev.quorate.restore.adopted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.quorate.restore.external;
+package dev.quorate.restore.adopted;
 
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
@@ -27,7 +27,7 @@ import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.plan.model.Rejection;
 import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.replace.ReplacementSnapshot;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.Journal;
@@ -47,7 +47,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /// Runs and journals the steps that replace the data of an adopted cluster.
-public final class ExternalSteps {
+public final class AdoptedSteps {
     public static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
     public static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
@@ -87,7 +87,7 @@ public final class ExternalSteps {
     }
 
     /// @param notes receives each finished step, and warnings
-    public ExternalSteps(
+    public AdoptedSteps(
             Cluster cluster,
             ManagedDriver.Options options,
             InstantSource clock,
@@ -114,7 +114,7 @@ public final class ExternalSteps {
     /// Returns the command that puts the nodes of all known members into the spec. It repeats the
     /// login of the hosts that are already there.
     public static Remedy addHosts(AdoptedCluster cluster) throws IOException {
-        ExternalSpec access = cluster.spec().access();
+        AdoptedAccess access = cluster.spec().access();
         Optional<SshTarget> login =
                 access.hosts().stream().flatMap(host -> host.ssh().stream()).findFirst();
         String user = login.flatMap(SshTarget::user).map(name -> name + "@").orElse("");

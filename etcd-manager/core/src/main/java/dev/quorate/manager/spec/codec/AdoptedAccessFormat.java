@@ -2,10 +2,10 @@ package dev.quorate.manager.spec.codec;
 
 import static dev.quorate.manager.spec.codec.ValueType.text;
 
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
-import dev.quorate.manager.spec.ExternalSpec.Login;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
+import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.Login;
 import dev.quorate.manager.spec.NodeLayout;
 import dev.quorate.manager.spec.StatefulSetSpec;
 import dev.quorate.manager.spec.codec.Keys.Decoder;
@@ -22,23 +22,23 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Declares `spec.external`.
-final class ExternalFormat {
+final class AdoptedAccessFormat {
     private static final Pattern URL =
             Pattern.compile("https?://([\\w.-]+|\\[[0-9A-Fa-f:.]+]):\\d{1,5}");
     private static final int PORT_MAX = 65_535;
     private static final ValueType<List<URI>> ENDPOINTS =
             ValueType.list(
-                    ExternalFormat::url,
+                    AdoptedAccessFormat::url,
                     "list client URLs, for example [\"https://192.0.2.11:2379\"]",
                     "type: string, pattern: '^https?://[^/@]+:[0-9]+$'");
     private static final ValueType<Path> FILE =
-            text(ExternalFormat::file, "use an absolute path").pattern("^/");
+            text(AdoptedAccessFormat::file, "use an absolute path").pattern("^/");
     private static final ValueType<String> USER =
-            text(ExternalFormat::user, "use the name of an etcd user that has the root role")
+            text(AdoptedAccessFormat::user, "use the name of an etcd user that has the root role")
                     .pattern("^[^:]+$");
     private static final ValueType<Installation> INSTALLATION =
             ValueType.plain(
-                    ExternalFormat::installation,
+                    AdoptedAccessFormat::installation,
                     Installation::label,
                     "use kubeadm, kubespray, k3s, rke2, debian, systemd, statefulset or other",
                     "enum: " + Stream.of(Installation.values()).map(Installation::label).toList());
@@ -61,29 +61,29 @@ final class ExternalFormat {
                     "list absolute paths, for example [/var/lib/etcd, m2=/srv/etcd]",
                     "type: string, pattern: '^" + NodeLayout.Directories.ENTRY + "$'");
 
-    private ExternalFormat() {}
+    private AdoptedAccessFormat() {}
 
-    static Decoder<ExternalSpec> declare(Keys<ExternalSpec> keys) {
+    static Decoder<AdoptedAccess> declare(Keys<AdoptedAccess> keys) {
         var endpoints =
-                keys.key("endpoints", ENDPOINTS, ExternalSpec::endpoints)
+                keys.key("endpoints", ENDPOINTS, AdoptedAccess::endpoints)
                         .required("Client URLs. The other members come from the member list.");
         var tls = keys.mapping("tls", "The files for https endpoints.");
         var caFile =
-                tls.keyIf("caFile", FILE, ExternalSpec::caFile)
+                tls.keyIf("caFile", FILE, AdoptedAccess::caFile)
                         .optional("The CAs of the servers. Default: the CAs of this machine.");
-        var client = client(tls.ifPresent(ExternalSpec::client));
-        var login = login(keys.mapping("auth", "The etcd user.").ifPresent(ExternalSpec::login));
+        var client = client(tls.ifPresent(AdoptedAccess::client));
+        var login = login(keys.mapping("auth", "The etcd user.").ifPresent(AdoptedAccess::login));
         var installation =
-                keys.key("installation", INSTALLATION, ExternalSpec::installation)
+                keys.key("installation", INSTALLATION, AdoptedAccess::installation)
                         .byDefault("other", "Selects how the cluster is restored.");
         var section = keys.mapping("statefulSet", "The StatefulSet that runs etcd.");
-        var statefulSet = statefulSet(section.ifPresent(ExternalSpec::statefulSet));
+        var statefulSet = statefulSet(section.ifPresent(AdoptedAccess::statefulSet));
         var systemd =
                 keys.mapping(
                         "systemd",
                         "The service that runs etcd: for debian, kubespray and systemd.");
         var unit =
-                systemd.keyIf("unit", UNIT, ExternalSpec::unit)
+                systemd.keyIf("unit", UNIT, AdoptedAccess::unit)
                         .optional("The unit on every host. Default: etcd.service.");
         var layout =
                 layout(
@@ -121,7 +121,7 @@ final class ExternalFormat {
                         "use statefulset together with statefulSet: {namespace: NAMESPACE, name:"
                                 + " NAME}");
             }
-            return new ExternalSpec(
+            return new AdoptedAccess(
                     urls,
                     caFile.read(in),
                     client.get(in),
@@ -134,7 +134,7 @@ final class ExternalFormat {
         };
     }
 
-    private static Decoder<NodeLayout> layout(Keys<ExternalSpec> keys) {
+    private static Decoder<NodeLayout> layout(Keys<AdoptedAccess> keys) {
         var supervisor =
                 keys.keyIf("supervisor", UNIT, spec -> spec.layout().supervisor())
                         .optional("The unit of the program that runs etcd, such as k3s or k0s.");

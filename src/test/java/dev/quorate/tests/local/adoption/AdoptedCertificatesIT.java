@@ -3,8 +3,8 @@ package dev.quorate.tests.local.adoption;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.simulation.RemedyJson;
-import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -17,7 +17,7 @@ import java.util.List;
 
 /// Tests the status of an adopted cluster whose certificates expire soon or are outside their
 /// validity.
-class ExternalCertificatesIT {
+class AdoptedCertificatesIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
     @Test
@@ -25,11 +25,11 @@ class ExternalCertificatesIT {
         var ahead = Instant.now().plus(Duration.ofDays(2));
         var past = Instant.now().minus(Duration.ofDays(400));
         try (var etcd =
-                ExternalEtcd.start(
+                UnmanagedEtcd.start(
                         "3.6.16",
                         directory.resolve("etcd"),
                         1,
-                        ExternalEtcd.Transport.MUTUAL_TLS)) {
+                        UnmanagedEtcd.Transport.MUTUAL_TLS)) {
             var prod = new AdoptedEtcd(quorate, etcd, directory);
 
             etcd.issue("client", "root", ahead);
@@ -51,7 +51,7 @@ class ExternalCertificatesIT {
     @Test
     void warnsBeforeServerAndPeerCertificatesExpire(@TempDir Path directory) throws Exception {
         var old = Instant.now().minus(Duration.ofDays(363));
-        try (var etcd = ExternalEtcd.startWithPeerTls("3.6.16", directory.resolve("etcd"), 1)) {
+        try (var etcd = UnmanagedEtcd.startWithPeerTls("3.6.16", directory.resolve("etcd"), 1)) {
             var prod = new AdoptedEtcd(quorate, etcd, directory, "--installation=kubeadm");
             assertThat(
                             quorate.succeed("certs", "status", "-o", "json")

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.tests.support.CommandRun;
-import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -24,7 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Tests maintenance of external three-member clusters.
-class ExternalMaintenanceIT {
+class AdoptedMaintenanceIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
     @TempDir Path directory;
@@ -33,16 +33,16 @@ class ExternalMaintenanceIT {
         return quorate.run(command.split(" "));
     }
 
-    private ExternalEtcd start(String version) throws IOException {
-        return ExternalEtcd.start(
+    private UnmanagedEtcd start(String version) throws IOException {
+        return UnmanagedEtcd.start(
                 version,
                 directory,
                 3,
-                ExternalEtcd.Transport.PLAIN,
+                UnmanagedEtcd.Transport.PLAIN,
                 "--quota-backend-bytes=16777216");
     }
 
-    private void adopt(ExternalEtcd etcd) throws IOException {
+    private void adopt(UnmanagedEtcd etcd) throws IOException {
         var arguments = new ArrayList<>(List.of("cluster", "adopt", "prod", "--yes"));
         arguments.addAll(etcd.adoptFlags());
         quorate.succeed(arguments.toArray(String[]::new));

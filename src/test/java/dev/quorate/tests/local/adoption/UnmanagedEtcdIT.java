@@ -2,8 +2,8 @@ package dev.quorate.tests.local.adoption;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.tests.support.ExternalEtcd;
-import dev.quorate.tests.support.ExternalEtcd.Transport;
+import dev.quorate.tests.support.UnmanagedEtcd;
+import dev.quorate.tests.support.UnmanagedEtcd.Transport;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -11,10 +11,10 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 
 /// Checks that the fixture performs the owner's actions that other tests rely on.
-class ExternalEtcdIT {
+class UnmanagedEtcdIT {
     @Test
     void performsTheActionsOfAnOwner(@TempDir Path directory) throws Exception {
-        try (var etcd = ExternalEtcd.start("3.5.35", directory, 1, Transport.MUTUAL_TLS)) {
+        try (var etcd = UnmanagedEtcd.start("3.5.35", directory, 1, Transport.MUTUAL_TLS)) {
             var snapshot = directory.resolve("snapshot.db");
             etcd.etcdctl("put", "key", "saved");
             etcd.etcdctl("snapshot", "save", snapshot.toString());
