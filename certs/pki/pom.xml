@@ -17,12 +17,16 @@
         <dependency>
             <groupId>dev.quorate</groupId>
             <artifactId>quorate-certs-base</artifactId>
-            <version>${project.version}</version>
         </dependency>
+
         <!-- Writes X.509 certificates; the JDK can only read them. -->
         <dependency>
             <groupId>org.bouncycastle</groupId>
             <artifactId>bcpkix-jdk18on</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>org.bouncycastle</groupId>
+            <artifactId>bcprov-jdk18on</artifactId>
         </dependency>
     </dependencies>
 </project>

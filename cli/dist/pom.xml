@@ -14,10 +14,15 @@
     <description>The single jar, the packages, the image, the chart and the Ansible role.</description>
 
     <dependencies>
+        <!-- A plug-in: no other module may depend on it, except in its tests. -->
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-backup-s3</artifactId>
+            <scope>runtime</scope>
+        </dependency>
         <dependency>
             <groupId>dev.quorate</groupId>
             <artifactId>quorate-cli-commands</artifactId>
-            <version>${project.version}</version>
             <scope>runtime</scope>
         </dependency>
     </dependencies>

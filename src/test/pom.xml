@@ -30,33 +30,118 @@
     <dependencies>
         <dependency>
             <groupId>dev.quorate</groupId>
-            <artifactId>quorate-cli-commands</artifactId>
-            <version>${project.version}</version>
+            <artifactId>quorate-certs-base</artifactId>
             <scope>test</scope>
         </dependency>
         <dependency>
             <groupId>dev.quorate</groupId>
             <artifactId>quorate-certs-base</artifactId>
-            <version>${project.version}</version>
             <type>test-jar</type>
             <scope>test</scope>
         </dependency>
-        <!-- Formatting is checked by a test, because a plugin would parse with Maven's JDK, which may be older. -->
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-certs-pki</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-etcd-manager-core</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-etcd-manager-core</artifactId>
+            <type>test-jar</type>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-etcd-manager-services</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-backup-core</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-backup-core</artifactId>
+            <type>test-jar</type>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-backup-s3</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-backup-services</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-restore-core</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-restore-services</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-cli-services</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-cli-commands</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <!-- The tests start its jar. -->
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-cli-dist</artifactId>
+            <scope>test</scope>
+        </dependency>
+
+        <!-- Coverage-guided fuzzing. -->
+        <dependency>
+            <groupId>com.code-intelligence</groupId>
+            <artifactId>jazzer</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>com.exceptionfactory.jagged</groupId>
+            <artifactId>jagged-x25519</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>com.fasterxml.jackson.core</groupId>
+            <artifactId>jackson-annotations</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>com.github.docker-java</groupId>
+            <artifactId>docker-java-api</artifactId>
+            <scope>test</scope>
+        </dependency>
         <dependency>
             <groupId>com.google.googlejavaformat</groupId>
             <artifactId>google-java-format</artifactId>
             <scope>test</scope>
         </dependency>
-        <!-- Checks the architecture rules against the class files. -->
         <dependency>
-            <groupId>com.tngtech.archunit</groupId>
-            <artifactId>archunit</artifactId>
+            <groupId>com.google.guava</groupId>
+            <artifactId>guava</artifactId>
             <scope>test</scope>
         </dependency>
-        <!-- Coverage-guided fuzzing. -->
         <dependency>
-            <groupId>com.code-intelligence</groupId>
-            <artifactId>jazzer</artifactId>
+            <groupId>com.google.protobuf</groupId>
+            <artifactId>protobuf-java</artifactId>
             <scope>test</scope>
         </dependency>
         <!-- Drives the installed Chromium. It downloads no browser. -->
@@ -71,16 +156,61 @@
             <artifactId>json-schema-validator</artifactId>
             <scope>test</scope>
         </dependency>
-        <!-- Waits for conditions, with a timeout. -->
+        <!-- Checks the architecture rules against the class files. -->
+        <dependency>
+            <groupId>com.tngtech.archunit</groupId>
+            <artifactId>archunit</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>info.picocli</groupId>
+            <artifactId>picocli</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>io.etcd</groupId>
+            <artifactId>jetcd-core</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>io.etcd</groupId>
+            <artifactId>jetcd-grpc</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <!-- Runs etcd in Docker containers. -->
+        <dependency>
+            <groupId>io.etcd</groupId>
+            <artifactId>jetcd-launcher</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>io.grpc</groupId>
+            <artifactId>grpc-api</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>io.grpc</groupId>
+            <artifactId>grpc-netty</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>io.grpc</groupId>
+            <artifactId>grpc-stub</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>io.netty</groupId>
+            <artifactId>netty-handler</artifactId>
+            <scope>test</scope>
+        </dependency>
         <dependency>
             <groupId>org.awaitility</groupId>
             <artifactId>awaitility</artifactId>
             <scope>test</scope>
         </dependency>
-        <!-- Runs etcd in Docker containers. Neither library depends on Netty or gRPC. -->
         <dependency>
-            <groupId>io.etcd</groupId>
-            <artifactId>jetcd-launcher</artifactId>
+            <groupId>org.snakeyaml</groupId>
+            <artifactId>snakeyaml-engine</artifactId>
             <scope>test</scope>
         </dependency>
         <dependency>
@@ -88,20 +218,44 @@
             <artifactId>testcontainers</artifactId>
             <scope>test</scope>
         </dependency>
-        <!-- The simulation's model of etcd, which is compared with real etcd. -->
         <dependency>
-            <groupId>dev.quorate</groupId>
-            <artifactId>quorate-etcd-manager-core</artifactId>
-            <version>${project.version}</version>
-            <type>test-jar</type>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>auth</artifactId>
             <scope>test</scope>
         </dependency>
-        <!-- The backup store contract test, which runs against S3 here. -->
         <dependency>
-            <groupId>dev.quorate</groupId>
-            <artifactId>quorate-backup-core</artifactId>
-            <version>${project.version}</version>
-            <type>test-jar</type>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>aws-core</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>regions</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>s3</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>sdk-core</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>sts</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>tools.jackson.core</groupId>
+            <artifactId>jackson-core</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>tools.jackson.core</groupId>
+            <artifactId>jackson-databind</artifactId>
             <scope>test</scope>
         </dependency>
     </dependencies>
@@ -217,6 +371,18 @@
                     </execution>
                 </executions>
             </plugin>
+            <plugin>
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-dependency-plugin</artifactId>
+                <configuration>
+                    <!-- The tests start these, or find them at run time. -->
+                    <ignoredUnusedDeclaredDependencies combine.children="append">
+                        <dependency>dev.quorate:quorate-backup-s3</dependency>
+                        <dependency>dev.quorate:quorate-cli-dist</dependency>
+                        <dependency>com.code-intelligence:jazzer</dependency>
+                    </ignoredUnusedDeclaredDependencies>
+                </configuration>
+            </plugin>
         </plugins>
     </build>
 
@@ -228,47 +394,58 @@
                     <name>env.QUORATE_COVERAGE</name>
                 </property>
             </activation>
+            <properties>
+                <mdep.analyze.skip>true</mdep.analyze.skip>
+            </properties>
             <!-- JaCoCo reports only direct dependencies in the compile scope. -->
             <dependencies>
                 <dependency>
                     <groupId>dev.quorate</groupId>
                     <artifactId>quorate-certs-base</artifactId>
-                    <version>${project.version}</version>
                 </dependency>
                 <dependency>
                     <groupId>dev.quorate</groupId>
                     <artifactId>quorate-certs-pki</artifactId>
-                    <version>${project.version}</version>
                 </dependency>
                 <dependency>
                     <groupId>dev.quorate</groupId>
                     <artifactId>quorate-etcd-manager-core</artifactId>
-                    <version>${project.version}</version>
+                </dependency>
+                <dependency>
+                    <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-etcd-manager-services</artifactId>
                 </dependency>
                 <dependency>
                     <groupId>dev.quorate</groupId>
                     <artifactId>quorate-backup-core</artifactId>
-                    <version>${project.version}</version>
+                </dependency>
+                <dependency>
+                    <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-backup-s3</artifactId>
+                </dependency>
+                <dependency>
+                    <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-backup-services</artifactId>
                 </dependency>
                 <dependency>
                     <groupId>dev.quorate</groupId>
                     <artifactId>quorate-restore-core</artifactId>
-                    <version>${project.version}</version>
+                </dependency>
+                <dependency>
+                    <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-restore-services</artifactId>
                 </dependency>
                 <dependency>
                     <groupId>dev.quorate</groupId>
                     <artifactId>quorate-cli-services</artifactId>
-                    <version>${project.version}</version>
                 </dependency>
                 <dependency>
                     <groupId>dev.quorate</groupId>
                     <artifactId>quorate-cli-daemon</artifactId>
-                    <version>${project.version}</version>
                 </dependency>
                 <dependency>
                     <groupId>dev.quorate</groupId>
                     <artifactId>quorate-cli-commands</artifactId>
-                    <version>${project.version}</version>
                 </dependency>
             </dependencies>
             <build>

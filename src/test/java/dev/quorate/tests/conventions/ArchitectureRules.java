@@ -37,20 +37,12 @@ final class ArchitectureRules {
     private static final String SPEC = "dev.quorate.manager.spec";
     private static final String SNAPSHOT = "dev.quorate.backup.snapshot";
     private static final String WIRING = "dev.quorate.app.wiring";
-    private static final Pattern LAYER = Pattern.compile("dev\\.quorate\\.(\\w+)(\\..*)?");
     private static final Pattern APP_PACKAGE =
             Pattern.compile("dev\\.quorate\\.app\\.(\\w+)(\\..*)?");
 
     /// The hosts use `claim.model` and `claim.host`, so these count as `model` and `host`.
     private static final Pattern MANAGER_PACKAGE =
             Pattern.compile("dev\\.quorate\\.manager\\.(?:claim\\.(?=host|model))?(\\w+)(\\..*)?");
-
-    /// The top-level packages, lowest first. Each may use those before it, and `dev.quorate`
-    /// itself.
-    private static final List<String> LAYERS =
-            List.of(
-                    "net", "io", "certs", "manager", "backup", "restore", "app", "web", "daemon",
-                    "cli");
 
     /// The packages that each package of the manager may use.
     private static final Map<String, Set<String>> MANAGER_USES =
@@ -90,7 +82,8 @@ final class ArchitectureRules {
     private static final List<String> APP_CORE =
             List.of("host", "cluster", "kit", "backup", "status", "inventory");
 
-    /// Each library, and the packages below `dev.quorate` that may use it.
+    /// The libraries that only some packages of a module may use, with those packages. Maven
+    /// decides which modules may use a library.
     static final Map<String, List<String>> LIBRARIES =
             Map.ofEntries(
                     entry("io.grpc", List.of("manager.etcd.grpc", "manager.etcd.proto")),
@@ -112,13 +105,10 @@ final class ArchitectureRules {
                                     "manager.host",
                                     "backup.repository",
                                     "backup.foreign")),
-                    entry("software.amazon.awssdk", List.of("backup.store.s3")),
                     entry("io.fabric8", List.of("restore.kubernetes")),
-                    entry("org.apache.hc", List.of("backup.store.s3")),
                     entry(
                             "org.bouncycastle",
                             List.of("certs", "backup.kubernetes", "backup.snapshot")),
-                    entry("com.github.luben.zstd", List.of("backup")),
                     entry(
                             "com.exceptionfactory.jagged",
                             List.of("backup.encryption", "manager.spec.value")),
@@ -127,22 +117,14 @@ final class ArchitectureRules {
                     entry("org.HdrHistogram", List.of("app.maintenance")),
                     entry("ch.qos.logback", List.of("daemon")),
                     entry("io.prometheus", List.of("daemon.metrics")),
-                    entry("io.vertx", List.of("web")),
-                    entry("picocli", List.of("cli")));
+                    entry("io.vertx", List.of("web")));
 
     private ArchitectureRules() {}
 
     /// Returns the rules for the product's classes, by name.
     static Map<String, ArchRule> forProduct() {
         var rules = new LinkedHashMap<String, ArchRule>();
-        rules.put(
-                "layers use only lower layers",
-                layered(LAYER, layer -> LAYERS.subList(0, Math.max(0, LAYERS.indexOf(layer)))));
-        rules.put(
-                "manager packages use only lower packages",
-                layered(
-                        MANAGER_PACKAGE,
-                        name -> List.copyOf(MANAGER_USES.getOrDefault(name, Set.of()))));
+        rules.put("manager packages use only lower packages", managerIsLayered());
         rules.put("core services do not use features", coreUsesNoFeatures());
         rules.put("services are wired in one place", servicesAreWired());
         rules.put("services keep their collaborators private", collaboratorsArePrivate());
@@ -250,11 +232,10 @@ final class ArchitectureRules {
         return rule != null ? rule : Objects.requireNonNull(forEverything().get(name), name);
     }
 
-    /// @param group a pattern whose first group names the layer of a package
-    private static ArchRule layered(Pattern group, Function<String, List<String>> allowed) {
+    private static ArchRule managerIsLayered() {
         Function<JavaClass, String> layerOf =
                 type -> {
-                    var matcher = group.matcher(type.getPackageName());
+                    var matcher = MANAGER_PACKAGE.matcher(type.getPackageName());
                     return matcher.matches() ? matcher.group(1) : "";
                 };
         return classes()
@@ -269,7 +250,9 @@ final class ArchitectureRules {
                                     var to = layerOf.apply(target);
                                     return to.isEmpty()
                                             || to.equals(from)
-                                            || allowed.apply(from).contains(to);
+                                            || MANAGER_USES
+                                                    .getOrDefault(from, Set.of())
+                                                    .contains(to);
                                 }));
     }
 
@@ -412,7 +395,7 @@ final class ArchitectureRules {
                 || (isIn(type, SPEC) && type.getSimpleName().startsWith(store));
     }
 
-    /// The layer and library rules already keep picocli and `cli.command.Terminal` out of `app`.
+    /// Maven already keeps picocli and `cli.command.Terminal` out of `app`.
     private static ArchRule appUsesNoTerminal() {
         return noClasses()
                 .that()

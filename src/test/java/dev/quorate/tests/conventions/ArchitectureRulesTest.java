@@ -97,10 +97,6 @@ class ArchitectureRulesTest {
                                 + " java.time.InstantSource clock = null; java.time.InstantSource"
                                 + " clock() { return clock; } }"),
                     planted(
-                            "layers use only lower layers",
-                            "dev.quorate.backup.Upward",
-                            "public class Upward { dev.quorate.restore.Target up; }"),
-                    planted(
                             "manager packages use only lower packages",
                             "dev.quorate.manager.observe.Upward",
                             "class Upward { dev.quorate.manager.apply.Step up; }"),
@@ -163,10 +159,6 @@ class ArchitectureRulesTest {
                             "dev.quorate.manager.spec.Resolver",
                             "record Resolver(java.nio.file.Path p) { Object real() throws Exception"
                                     + " { return p.toRealPath(); } }"),
-                    planted(
-                            "layers use only lower layers",
-                            "dev.quorate.app.Printer",
-                            "class Printer { dev.quorate.cli.Screen screen; }"),
                     planted(
                             "app does not use the terminal",
                             "dev.quorate.app.Talker",
@@ -243,7 +235,6 @@ class ArchitectureRulesTest {
                             "",
                             "dev.quorate.backup.kubernetes.DecodedObject",
                             "public record DecodedObject(Object json, String kind) {}"),
-                    planted("", "dev.quorate.restore.Target", "public class Target {}"),
                     planted(
                             "",
                             "dev.quorate.backup.store.BackupStore",

@@ -2,8 +2,6 @@ package dev.quorate.app.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.app.doctor.OpenFileLimit;
-
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -91,22 +89,6 @@ class ThresholdsTest {
         assertThat(CheckStatus.worst(List.of(good))).isEqualTo(CheckStatus.OK);
         assertThat(CheckStatus.worst(List.of(good, warning))).isEqualTo(CheckStatus.WARNING);
         assertThat(CheckStatus.worst(List.of(bad, good, warning))).isEqualTo(CheckStatus.FAILED);
-    }
-
-    @Test
-    void parsesSoftOpenFileLimit() {
-        var limits =
-                List.of(
-                        "Limit                     Soft Limit           Hard Limit           Units",
-                        "Max processes             500                  500                 "
-                                + " processes",
-                        "Max open files            1024                 524288              "
-                                + " files");
-
-        assertThat(OpenFileLimit.in(limits)).hasValue(1024);
-        assertThat(OpenFileLimit.in(List.of())).isEmpty();
-        assertThat(OpenFileLimit.in(List.of("Max open files   unlimited   unlimited   files")))
-                .hasValue(Long.MAX_VALUE);
     }
 
     @Test

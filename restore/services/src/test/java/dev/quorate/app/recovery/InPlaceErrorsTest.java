@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Subcommand;
-import dev.quorate.app.TestState;
+import dev.quorate.manager.control.RegisteredCluster;
 import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.state.ClusterRecord;
@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
@@ -28,9 +29,9 @@ class InPlaceErrorsTest {
 
     @BeforeAll
     static void registerCluster(@TempDir Path directory) throws IOException {
-        var state = new TestState(directory.resolve("home"));
-        state.register("prod");
-        try (var cluster = state.services().clusters().open("prod")) {
+        try (var cluster =
+                RegisteredCluster.create(
+                        directory.resolve("home"), "prod", InstantSource.system())) {
             active = cluster.record();
         }
     }

@@ -2,12 +2,12 @@ package dev.quorate.app.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.app.TestState;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.verify.HighWatermark.Archived;
 import dev.quorate.backup.verify.HighWatermark.Elsewhere;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.RegisteredCluster;
 import dev.quorate.manager.spec.value.S3Options;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Optional;
 
 /// Tests the local high-water marks that detect a store that was rolled back.
@@ -32,9 +33,8 @@ class LastBackupTest {
 
     @BeforeEach
     void open() throws IOException {
-        var state = new TestState(directory.resolve("home"));
-        state.register("dev");
-        cluster = state.services().clusters().registry().open("dev");
+        cluster =
+                RegisteredCluster.create(directory.resolve("home"), "dev", InstantSource.system());
     }
 
     @AfterEach
