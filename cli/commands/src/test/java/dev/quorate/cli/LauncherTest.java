@@ -15,7 +15,11 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -100,12 +104,43 @@ class LauncherTest {
                 .doesNotContain("started");
     }
 
-    /// Runs a command in a new checkout, with a script in place of Maven.
+    /// A module that the launcher overlooks would run its old code without a message.
+    @Test
+    void changeInAnyModuleCausesABuildOnTheJdkThatWasFound() throws Exception {
+        String maven = "echo \"[INFO] Building Quorate: $JAVA_HOME 1.0 [1/1]\"";
+        var inputs = new ArrayList<Path>();
+        for (String module : Checkout.modules()) {
+            Path copy = directory.resolve("checkout").resolve(module);
+            inputs.add(Files.createFile(Files.createDirectories(copy).resolve("pom.xml")));
+            inputs.add(
+                    Files.createFile(
+                            Files.createDirectories(copy.resolve("src/main")).resolve("A.java")));
+        }
+        Path lib = Files.createDirectories(directory.resolve("checkout/cli/dist/target/lib"));
+        Instant built = Instant.now().plus(Duration.ofDays(1));
+        Files.setLastModifiedTime(Files.createFile(lib.resolve(".stamp")), FileTime.from(built));
+        Files.createFile(lib.resolve("quorate.jar"));
+        assertThat(build(maven)).doesNotContain("building");
+
+        for (Path input : inputs) {
+            Files.writeString(lib.resolve("quorate.jar"), "");
+            Files.setLastModifiedTime(input, FileTime.from(built.plusSeconds(1)));
+            assertThat(build(maven))
+                    .as(input.toString())
+                    .contains("the sources have changed", "[1/1] " + jre);
+            Files.setLastModifiedTime(input, FileTime.from(built));
+        }
+    }
+
+    /// Runs a command in a checkout, with a script in place of Maven.
     private String build(String maven) throws IOException, InterruptedException {
         var bin = Files.createDirectories(directory.resolve("checkout/cli/bin"));
-        Files.createFile(directory.resolve("checkout/pom.xml"));
+        Files.writeString(directory.resolve("checkout/pom.xml"), "");
         for (var script : List.of("quorate", "find-java.sh", "install-package.sh")) {
-            Files.copy(Checkout.file("cli/bin").resolve(script), bin.resolve(script));
+            Files.copy(
+                    Checkout.file("cli/bin").resolve(script),
+                    bin.resolve(script),
+                    StandardCopyOption.REPLACE_EXISTING);
         }
         writeProgram(jre.resolve("bin/javac"), "");
         writeProgram(jre.resolve("bin/mvn"), maven);

@@ -32,11 +32,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -270,7 +272,7 @@ public final class DemoCommand extends BaseCommand {
             shell.run(
                     "restore keys -c demo --prefix config/ --to-revision %d --into demo --yes"
                             .formatted(deletion.get("revisionBefore").asLong()));
-            requireKeys(client, CONFIG_KEYS);
+            requireKeys(client, "config/", CONFIG_KEYS);
             shell.result(
                     "All %d deleted keys are back in the running cluster"
                             .formatted(CONFIG_KEYS.size()));
@@ -285,7 +287,7 @@ public final class DemoCommand extends BaseCommand {
         shell.show("member list -c demo-restored");
         try (var cluster = shell.services().clusters().openManaged("demo-restored");
                 var client = client(cluster, TIMEOUT)) {
-            requireKeys(client, acknowledged.keySet());
+            requireKeys(client, DemoWriter.PREFIX, acknowledged.keySet());
         }
         shell.print("");
         shell.print(
@@ -293,10 +295,15 @@ public final class DemoCommand extends BaseCommand {
                         .formatted(acknowledged.size()));
     }
 
-    private static void requireKeys(KeyValueClient client, Collection<String> keys)
+    /// Reads all keys with the prefix in one request, and fails unless `keys` have their values.
+    private static void requireKeys(KeyValueClient client, String prefix, Collection<String> keys)
             throws EtcdException, InterruptedException {
+        var values = new HashMap<String, byte[]>();
+        for (KeyValueClient.Entry entry : client.list(prefix, Integer.MAX_VALUE)) {
+            values.put(new String(entry.key(), StandardCharsets.UTF_8), entry.value());
+        }
         for (var key : keys) {
-            if (!Arrays.equals(client.get(key).orElse(null), DemoWriter.value(key))) {
+            if (!Arrays.equals(values.get(key), DemoWriter.value(key))) {
                 throw ErrorCode.VERIFICATION_FAILED.error(
                         "key %s is missing or has the wrong value after the restore".formatted(key),
                         "Only the demo's own clusters were changed.",

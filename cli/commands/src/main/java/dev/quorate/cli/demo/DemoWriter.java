@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class DemoWriter implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    private static final String PREFIX = "demo/";
+    static final String PREFIX = "demo/";
     private static final Duration INTERVAL = Duration.ofMillis(5);
 
     private final KeyValueClient keys;

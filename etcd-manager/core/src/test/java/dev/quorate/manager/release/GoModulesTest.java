@@ -35,7 +35,7 @@ class GoModulesTest {
                 case "$1" in
                     env) echo go9.9 ;;
                     mod) while read -r line; do echo "$line" >> LOG; done < go.mod ;;
-                    build) /bin/cp "BUILT/${5##*/}" "$5"; echo "$6" >> LOG ;;
+                    build) /bin/cp "BUILT/${6##*/}" "$6"; echo "$3" >> LOG; echo "$7" >> LOG ;;
                 esac
                 """
                         .replace("LOG", bench.directory("log").toString())
@@ -48,6 +48,7 @@ class GoModulesTest {
         assertThat(Files.readAllLines(bench.directory("log")))
                 .contains(
                         "mod CGO=0 FLAGS=-buildvcs=false SUMDB=sum.golang.org NOSUM=none.invalid",
+                        "-gcflags=all=-dwarf=false",
                         "go.etcd.io/etcd/server/v3 v3.6.16",
                         "go.etcd.io/etcd/etcdctl/v3 v3.6.16",
                         "go.etcd.io/etcd/etcdutl/v3 v3.6.16",

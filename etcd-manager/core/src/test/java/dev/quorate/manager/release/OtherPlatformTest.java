@@ -80,7 +80,7 @@ class OtherPlatformTest {
         executables("arm64", AARCH64, "3.6.16");
         bench.program(
                 "go",
-                "[ \"$1\" != build ] || /bin/cp \"%s/$GOARCH/${5##*/}\" \"$5\"\n"
+                "[ \"$1\" != build ] || /bin/cp \"%s/$GOARCH/${6##*/}\" \"$6\"\n"
                         .formatted(directory));
 
         assertThat(obtain().origin()).isEqualTo(ReleaseOrigin.GO_MODULES);

@@ -154,7 +154,16 @@ final class GoModules implements BinarySource {
 
         void compile(EtcdBinary binary) throws IOException, InterruptedException {
             var output = release.resolve(binary.fileName()).toString();
-            run(BUILD_LIMIT, "build", "-trimpath", "-ldflags=-s -w", "-o", output, path(binary));
+            // The linker discards the debug information, so the compiler need not produce it.
+            run(
+                    BUILD_LIMIT,
+                    "build",
+                    "-trimpath",
+                    "-gcflags=all=-dwarf=false",
+                    "-ldflags=-s -w",
+                    "-o",
+                    output,
+                    path(binary));
         }
 
         String toolchain() throws IOException, InterruptedException {
