@@ -11,9 +11,8 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.IOException;
-/// Completes and tries the backup stores of a spec, for the services of a cluster's lifecycle.
-import java.util.Optional;
 
+/// Completes and tries the backup stores of a spec, for the services of a cluster's lifecycle.
 public final class StoreAccess implements ClusterStores {
     private final Clusters clusters;
     private final StoreOpener stores;
@@ -34,14 +33,17 @@ public final class StoreAccess implements ClusterStores {
     }
 
     @Override
-    public void require(
-            Optional<ClusterSpec> current,
-            ClusterSpec desired,
-            boolean dryRun,
-            ProgressListener progress)
+    public void require(ClusterSpec spec, boolean dryRun, ProgressListener progress)
+            throws IOException, InterruptedException {
+        new StoreAdmission(stores, clusters.managerState(), progress).require(spec, dryRun);
+    }
+
+    @Override
+    public void requireAdded(
+            ClusterSpec current, ClusterSpec desired, boolean dryRun, ProgressListener progress)
             throws IOException, InterruptedException {
         new StoreAdmission(stores, clusters.managerState(), progress)
-                .require(current, desired, dryRun);
+                .requireAdded(current, desired, dryRun);
     }
 
     @Override

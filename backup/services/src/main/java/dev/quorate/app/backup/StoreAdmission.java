@@ -21,13 +21,23 @@ public record StoreAdmission(StoreOpener stores, ManagerState state, ProgressLis
     private static final Duration LISTING_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
-    /// Tries the stores of an adoption, or those that a change adds.
+    /// Tries the stores of a new or adopted cluster.
     ///
-    /// @param current empty for an adoption
     /// @throws OperatorException if the primary store cannot be used
-    public void require(Optional<ClusterSpec> current, ClusterSpec desired, boolean dryRun)
+    public void require(ClusterSpec spec, boolean dryRun) throws IOException, InterruptedException {
+        require(storesOf(spec), spec, dryRun, "Nothing was registered.");
+    }
+
+    /// Like [#require], for the stores that a change adds.
+    public void requireAdded(ClusterSpec current, ClusterSpec desired, boolean dryRun)
             throws IOException, InterruptedException {
-        for (StoreAddress address : added(current, desired)) {
+        require(added(current.backup(), desired.backup()), desired, dryRun, "Nothing was changed.");
+    }
+
+    private void require(
+            List<StoreAddress> addresses, ClusterSpec desired, boolean dryRun, String unchanged)
+            throws IOException, InterruptedException {
+        for (StoreAddress address : addresses) {
             try (var _ = progress.task("Checking " + address)) {
                 var trial = new StoreTrial(stores, address, desired.name());
                 if (dryRun) {
@@ -38,8 +48,7 @@ public record StoreAdmission(StoreOpener stores, ManagerState state, ProgressLis
                 }
             } catch (OperatorException failed) {
                 if (isPrimary(address, desired)) {
-                    throw failed.withUnchanged(
-                            current.isEmpty() ? "Nothing was registered." : "Nothing was changed.");
+                    throw failed.withUnchanged(unchanged);
                 }
                 warn("copies to the secondary store will fail", failed);
             }
@@ -50,7 +59,7 @@ public record StoreAdmission(StoreOpener stores, ManagerState state, ProgressLis
     /// warns. It writes nothing to a store that has backups of the cluster: a pod registers its
     /// cluster at every start.
     public void advise(ClusterSpec spec, boolean dryRun) throws IOException, InterruptedException {
-        for (StoreAddress address : added(Optional.empty(), spec)) {
+        for (StoreAddress address : storesOf(spec)) {
             try (var _ = progress.task("Checking " + address)) {
                 boolean inUse = boundedTrial(address, spec.name(), LISTING_TIMEOUT).runReadOnly();
                 if (dryRun) {
@@ -75,14 +84,20 @@ public record StoreAdmission(StoreOpener stores, ManagerState state, ProgressLis
         return new StoreTrial(bounded, address, cluster);
     }
 
-    private List<StoreAddress> added(Optional<ClusterSpec> current, ClusterSpec desired) {
-        Optional<BackupSettings> before = current.map(ClusterSpec::backup);
-        BackupSettings after = desired.backup();
+    private List<StoreAddress> storesOf(ClusterSpec spec) {
+        var addresses = new ArrayList<StoreAddress>();
+        spec.backup().store().ifPresent(addresses::add);
+        spec.backup().secondary().ifPresent(addresses::add);
+        addresses.removeIf(state::isOwnStore);
+        return addresses;
+    }
+
+    private List<StoreAddress> added(BackupSettings before, BackupSettings after) {
         var added = new ArrayList<StoreAddress>();
-        if (!after.store().equals(before.flatMap(BackupSettings::store))) {
+        if (!after.store().equals(before.store())) {
             after.store().ifPresent(added::add);
         }
-        if (!after.secondary().equals(before.flatMap(BackupSettings::secondary))) {
+        if (!after.secondary().equals(before.secondary())) {
             after.secondary().ifPresent(added::add);
         }
         added.removeIf(state::isOwnStore);

@@ -1,6 +1,7 @@
 package dev.quorate.cli.restore;
 
 import dev.quorate.Text;
+import dev.quorate.app.adoption.EtcdDiscovery;
 import dev.quorate.app.rescue.RescueService.Rescued;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.DiskReserveOption;
@@ -103,7 +104,7 @@ public final class DrRescueCommand extends BaseCommand {
             terminal.data(
                     "Stop etcd's service first, and keep it stopped: failed starts overwrite data"
                             + " that can be rescued.");
-            Optional<RancherServer> server = services().rancherServerOf(directories);
+            Optional<RancherServer> server = EtcdDiscovery.localServerOf(directories);
             if (server.isPresent()) {
                 terminal.data("  " + server.get().stopCommand());
             } else {

@@ -26,7 +26,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Optional;
 
 /// Changes the spec of an adopted cluster, which includes turning on its automatic repair. It
 /// changes no member.
@@ -101,13 +100,13 @@ public final class AdoptedSpecService {
     /// Tries the new stores of an adoption or a change as far as a dry run can.
     public void previewStores(ClusterSpec current, AdoptedSpec desired, ProgressListener progress)
             throws IOException, InterruptedException {
-        admission(progress).require(Optional.of(current), desired, /* dryRun= */ true);
+        admission(progress).requireAdded(current, desired, /* dryRun= */ true);
     }
 
     /// Tries the stores of a cluster that is not registered yet.
     public void previewStores(ClusterSpec desired, ProgressListener progress)
             throws IOException, InterruptedException {
-        admission(progress).require(Optional.empty(), desired, /* dryRun= */ true);
+        admission(progress).require(desired, /* dryRun= */ true);
     }
 
     /// Stores a spec from [#planChange]. A running daemon picks it up.
@@ -118,7 +117,7 @@ public final class AdoptedSpecService {
             Caller caller,
             ProgressListener progress)
             throws IOException, InterruptedException {
-        admission(progress).require(Optional.of(cluster.spec()), desired, /* dryRun= */ false);
+        admission(progress).requireAdded(cluster.spec(), desired, /* dryRun= */ false);
         var command = "cluster apply -c " + cluster.name();
         try (var _ = cluster.lock(Role.OPERATION, command, caller.user(), lockTimeout)) {
             List<SpecDiff.Change> changes = SpecDiff.between(cluster.spec(), desired);

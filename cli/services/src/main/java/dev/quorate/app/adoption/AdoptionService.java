@@ -124,7 +124,7 @@ public final class AdoptionService {
                 plan.recovery().isPresent()
                         ? Optional.empty()
                         : existing.check(spec, trust, progress);
-        admission(progress).require(Optional.empty(), spec, /* dryRun= */ false);
+        admission(progress).require(spec, /* dryRun= */ false);
         // The point of no return.
         try (Cluster cluster =
                 takeover.isPresent()

@@ -136,6 +136,11 @@ public final class EtcdDiscovery {
         }
     }
 
+    /// Calls [#serverOf] for this machine.
+    public static Optional<RancherServer> localServerOf(List<Path> paths) {
+        return new EtcdDiscovery(Path.of("/")).serverOf(paths);
+    }
+
     /// Returns the k3s or RKE2 server whose data or snapshots include one of the paths. It need not
     /// be running.
     public Optional<RancherServer> serverOf(List<Path> paths) {

@@ -8,7 +8,6 @@ import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.cluster.ClusterBackups;
 import dev.quorate.app.status.FactReader;
-/// Connects the services of a cluster's lifecycle with those of backup and status.
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.manager.control.Cluster;
@@ -22,6 +21,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Function;
 
+/// Connects the services of a cluster's lifecycle with those of backup and status.
 final class LifecycleBackups implements ClusterBackups {
     private final Repositories repositories;
     private final Function<BackupScope, BackupService> backups;

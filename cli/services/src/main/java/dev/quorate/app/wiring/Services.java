@@ -94,7 +94,6 @@ import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.release.Machine;
-import dev.quorate.manager.spec.RancherServer;
 import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.PortChooser;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -203,12 +202,12 @@ public final class Services {
     public RescueService rescue(List<Path> paths, ProgressListener progress)
             throws IOException, InterruptedException {
         return RescueService.open(
-                ports.installer(), machine(), clock(), rancherServerOf(paths), paths, progress);
-    }
-
-    /// Returns the k3s or RKE2 server on this machine whose data is at one of the paths.
-    public Optional<RancherServer> rancherServerOf(List<Path> paths) {
-        return new EtcdDiscovery(Path.of("/")).serverOf(paths);
+                ports.installer(),
+                machine(),
+                clock(),
+                EtcdDiscovery.localServerOf(paths),
+                paths,
+                progress);
     }
 
     public AccessService access() {

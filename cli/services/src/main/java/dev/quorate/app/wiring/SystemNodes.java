@@ -7,9 +7,6 @@ import dev.quorate.manager.node.NodeHosts;
 import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.restore.node.Nodes;
 import dev.quorate.restore.node.ScriptedNodes;
-/// Reaches the nodes of an adopted cluster over SSH, or its pods through the Kubernetes API.
-///
-/// @param variables the environment, which may name a kubeconfig
 import dev.quorate.restore.statefulset.PodHosts;
 import dev.quorate.restore.statefulset.RestoreAnnotation;
 
@@ -17,6 +14,9 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Map;
 
+/// Reaches the nodes of an adopted cluster over SSH, or its pods through the Kubernetes API.
+///
+/// @param variables the environment, which may name a kubeconfig
 record SystemNodes(Map<String, String> variables, InstantSource clock)
         implements ClusterConnector.NodesPort {
     @Override

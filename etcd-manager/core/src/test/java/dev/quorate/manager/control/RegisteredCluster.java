@@ -9,12 +9,12 @@ import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
 import java.nio.file.Path;
-/// Registers a single-member cluster in a state directory without starting it.
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.Set;
 
+/// Registers a single-member cluster in a state directory without starting it.
 public final class RegisteredCluster {
     private RegisteredCluster() {}
 

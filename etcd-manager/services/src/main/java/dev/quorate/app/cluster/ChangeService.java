@@ -193,7 +193,7 @@ public final class ChangeService {
     /// Refuses a plan whose spec names a new store that cannot be used.
     public void tryNewStores(ChangePlan plan, boolean dryRun, ProgressListener progress)
             throws IOException, InterruptedException {
-        stores.require(Optional.of(plan.current()), plan.desired(), dryRun, progress);
+        stores.requireAdded(plan.current(), plan.desired(), dryRun, progress);
     }
 
     /// Carries out a change. The previewed steps are not replayed: the planner decides each step

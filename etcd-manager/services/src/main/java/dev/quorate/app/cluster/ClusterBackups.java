@@ -8,10 +8,10 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.time.Duration;
-/// What the services of a cluster's lifecycle need from its backups. The wiring implements it,
-/// because the modules of backup and status depend on this one.
 import java.util.Set;
 
+/// What the services of a cluster's lifecycle need from its backups. The wiring implements it,
+/// because the modules of backup and status depend on this one.
 public interface ClusterBackups {
     /// Returns whether the state records a backup. It does not contact the store.
     boolean hasBackup(StoredClusterState state) throws IOException;

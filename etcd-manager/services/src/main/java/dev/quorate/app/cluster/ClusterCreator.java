@@ -162,7 +162,7 @@ public final class ClusterCreator {
         ManagedSpec spec = plan.spec();
         boolean required = plan.request().endsWithBackup() && !plan.resumes();
         if (required) {
-            stores.require(Optional.empty(), spec, dryRun, progress);
+            stores.require(spec, dryRun, progress);
         }
         if (!plan.resumes() && hasEarlierBackups(spec, progress)) {
             String problem =

@@ -7,7 +7,6 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.IOException;
-import java.util.Optional;
 
 /// What the services of a cluster's lifecycle need to know about its backup stores. `StoreAccess`
 /// implements it in `backup/services`, which depends on this module.
@@ -19,14 +18,13 @@ public interface ClusterStores {
     /// Completes an address, and keeps the settings of a stored one if that names the same bucket.
     StoreAddress complete(StoreAddress address, StoreAddress stored);
 
-    /// Tries the stores that `desired` adds, and fails if the primary store cannot be used.
-    ///
-    /// @param current empty for a new cluster
-    void require(
-            Optional<ClusterSpec> current,
-            ClusterSpec desired,
-            boolean dryRun,
-            ProgressListener progress)
+    /// Tries the stores of a new cluster, and fails if the primary store cannot be used.
+    void require(ClusterSpec spec, boolean dryRun, ProgressListener progress)
+            throws IOException, InterruptedException;
+
+    /// Like [#require], for the stores that a change of the spec adds.
+    void requireAdded(
+            ClusterSpec current, ClusterSpec desired, boolean dryRun, ProgressListener progress)
             throws IOException, InterruptedException;
 
     /// Tries the stores of a spec, and only warns.

@@ -9,9 +9,9 @@ import dev.quorate.restore.ScratchSnapshot;
 import dev.quorate.restore.install.RestoreTool;
 
 import java.io.IOException;
-/// Removes the files that a restore has left, before their cluster is destroyed.
 import java.nio.file.Files;
 
+/// Removes the files that a restore has left, before their cluster is destroyed.
 public final class RestoreLeftovers implements RestoreCleanup {
     private final RestoreTool restoreTool;
 

@@ -58,7 +58,7 @@ public final class StoredClusterState implements ClusterState, DataDiagnosis.Res
     /// The name of the manager's claim in the state and in the escrow.
     public static final String CLAIM = "claim.json";
 
-    /// Exists while an unknown key claims to have replaced the signing key.
+    /// Exists while the store names an unknown key as the successor of the signing key.
     public static final String UNKNOWN_SUCCESSOR = "records/unknown-successor";
 
     /// The public facts of the cluster's recovery kit.
