@@ -88,13 +88,19 @@
         <zstd.version>1.6.0-3</zstd.version>
 
         <!-- Test settings, which modules may override or extend. -->
-        <tests.forks>1</tests.forks>
+        <tests.forks>2</tests.forks>
         <!-- A fixed order keeps the slowest class from running last and alone. Modules whose slow classes come late
              in the alphabet use reversealphabetical. -->
         <tests.order>alphabetical</tests.order>
-        <!-- JUnit tag expressions for the default tier. src/test/run sets those of the other tiers. -->
-        <tests.unit.tags>!(explore|slow)</tests.unit.tags>
+        <!-- The default tier: its name for TestTier, and JUnit's tag expressions. Each other tier has a profile. -->
+        <tests.tier>default</tests.tier>
+        <tests.unit.default>!(explore|slow) &amp; (!(convention|simulation)|seeds)</tests.unit.default>
+        <tests.unit.tags>${tests.unit.default}</tests.unit.tags>
         <tests.integration.tags>journey</tests.integration.tags>
+        <tests.none>any() &amp; none()</tests.none>
+        <tests.install.skip>${skipITs}</tests.install.skip>
+        <!-- A test that -Dtest names is in only one module. -->
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
         <tests.reports>${project.build.directory}/test-reports</tests.reports>
         <tests.tmp>${java.io.tmpdir}</tests.tmp>
         <skipTests>false</skipTests>
@@ -655,6 +661,15 @@
                         <skipTests>${skipUnitTests}</skipTests>
                         <!-- The console shows only results. Test output goes to the reports. -->
                         <redirectTestOutputToFile>true</redirectTestOutputToFile>
+                        <systemPropertyVariables>
+                            <tests.tier>${tests.tier}</tests.tier>
+                        </systemPropertyVariables>
+                        <environmentVariables>
+                            <!-- Some tests use file names that are not ASCII. -->
+                            <LC_ALL>C.UTF-8</LC_ALL>
+                            <!-- The AWS SDK must not look for credentials outside this machine. -->
+                            <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
+                        </environmentVariables>
                     </configuration>
                 </plugin>
                 <plugin>
@@ -670,6 +685,13 @@
                         <groups>${tests.integration.tags}</groups>
                         <reportsDirectory>${tests.reports}</reportsDirectory>
                         <redirectTestOutputToFile>true</redirectTestOutputToFile>
+                        <systemPropertyVariables>
+                            <tests.tier>${tests.tier}</tests.tier>
+                        </systemPropertyVariables>
+                        <environmentVariables>
+                            <LC_ALL>C.UTF-8</LC_ALL>
+                            <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
+                        </environmentVariables>
                     </configuration>
                     <executions>
                         <execution>
@@ -707,6 +729,9 @@
                             <dependency>org.junit.jupiter</dependency>
                             <dependency>org.assertj</dependency>
                         </ignoredUnusedDeclaredDependencies>
+                        <ignoredNonTestScopedDependencies>
+                            <dependency>org.jspecify</dependency>
+                        </ignoredNonTestScopedDependencies>
                     </configuration>
                 </plugin>
                 <plugin>
@@ -768,6 +793,86 @@
 
     <profiles>
         <profile>
+            <!-- -Dtest=CLASS runs only that unit test, whatever its tier. -->
+            <id>named-unit-tests</id>
+            <activation>
+                <property>
+                    <name>test</name>
+                </property>
+            </activation>
+            <properties>
+                <tests.unit.tags>!explore</tests.unit.tags>
+                <it.test>None</it.test>
+                <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
+                <tests.install.skip>true</tests.install.skip>
+            </properties>
+        </profile>
+        <profile>
+            <!-- -Dit.test=CLASS runs only that integration test, whatever its tier. -->
+            <id>named-integration-tests</id>
+            <activation>
+                <property>
+                    <name>it.test</name>
+                </property>
+            </activation>
+            <properties>
+                <tests.integration.tags>!explore</tests.integration.tags>
+                <test>None</test>
+                <tests.install.skip>false</tests.install.skip>
+            </properties>
+        </profile>
+
+        <!-- The tiers of src/test/run. They come later, so their tags also apply to named tests. -->
+        <profile>
+            <id>default</id>
+            <properties>
+                <tests.unit.tags>${tests.unit.default}</tests.unit.tags>
+                <tests.integration.tags>journey</tests.integration.tags>
+            </properties>
+        </profile>
+        <profile>
+            <id>quick</id>
+            <properties>
+                <tests.unit.tags>!(explore|slow|simulation)</tests.unit.tags>
+                <tests.integration.tags>${tests.none}</tests.integration.tags>
+                <skipITs>true</skipITs>
+            </properties>
+        </profile>
+        <profile>
+            <id>check</id>
+            <properties>
+                <tests.tier>check</tests.tier>
+                <tests.unit.tags>(convention|simulation) &amp; !(explore|slow)</tests.unit.tags>
+                <tests.integration.tags>${tests.none}</tests.integration.tags>
+                <skipITs>true</skipITs>
+            </properties>
+        </profile>
+        <profile>
+            <id>smoke</id>
+            <properties>
+                <tests.tier>smoke</tests.tier>
+                <tests.unit.tags>smoke</tests.unit.tags>
+                <tests.integration.tags>smoke</tests.integration.tags>
+            </properties>
+        </profile>
+        <profile>
+            <id>full</id>
+            <properties>
+                <tests.tier>full</tests.tier>
+                <tests.unit.tags>!explore</tests.unit.tags>
+                <tests.integration.tags>!explore</tests.integration.tags>
+            </properties>
+        </profile>
+        <profile>
+            <id>explore</id>
+            <properties>
+                <tests.tier>explore</tests.tier>
+                <tests.unit.tags>explore|sampled</tests.unit.tags>
+                <tests.integration.tags>explore|sampled</tests.integration.tags>
+            </properties>
+        </profile>
+
+        <profile>
             <!-- Measures what runs inside the test JVMs. src/test/pom.xml writes the report. -->
             <id>coverage</id>
             <activation>
@@ -800,8 +905,9 @@
             </build>
         </profile>
         <profile>
-            <!-- Treats compiler warnings, Error Prone findings and nullness violations as errors. -Dquick skips it. -->
-            <id>checks</id>
+            <!-- Checks the dependencies, and treats compiler warnings, Error Prone findings and nullness violations
+                 as errors. -Dquick skips it. -->
+            <id>static-analysis</id>
             <activation>
                 <property>
                     <name>!quick</name>

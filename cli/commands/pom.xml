@@ -69,6 +69,10 @@
         </dependency>
         <dependency>
             <groupId>tools.jackson.core</groupId>
+            <artifactId>jackson-core</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>tools.jackson.core</groupId>
             <artifactId>jackson-databind</artifactId>
         </dependency>
 
@@ -115,11 +119,6 @@
             <artifactId>awaitility</artifactId>
             <scope>test</scope>
         </dependency>
-        <dependency>
-            <groupId>tools.jackson.core</groupId>
-            <artifactId>jackson-core</artifactId>
-            <scope>test</scope>
-        </dependency>
     </dependencies>
 
     <build>
@@ -132,6 +131,10 @@
                     <ignoredUnusedDeclaredDependencies combine.children="append">
                         <dependency>dev.quorate:quorate-backup-s3</dependency>
                     </ignoredUnusedDeclaredDependencies>
+                    <!-- The compiler needs it for the supertypes of jackson-databind. -->
+                    <ignoredNonTestScopedDependencies combine.children="append">
+                        <dependency>tools.jackson.core:jackson-core</dependency>
+                    </ignoredNonTestScopedDependencies>
                 </configuration>
             </plugin>
         </plugins>

@@ -10,7 +10,7 @@
     </parent>
 
     <artifactId>quorate-tests</artifactId>
-    <name>Quorate: end to end</name>
+    <name>Quorate: src/test</name>
     <description>Tests against real etcd, S3 and the command line, and checks of the project conventions.</description>
 
     <properties>
@@ -129,6 +129,7 @@
             <artifactId>docker-java-api</artifactId>
             <scope>test</scope>
         </dependency>
+        <!-- Formats the sources. The Spotless plugin would delete the imports that only Markdown doc comments use. -->
         <dependency>
             <groupId>com.google.googlejavaformat</groupId>
             <artifactId>google-java-format</artifactId>
@@ -206,6 +207,22 @@
         <dependency>
             <groupId>org.awaitility</groupId>
             <artifactId>awaitility</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>org.junit.jupiter</groupId>
+            <artifactId>junit-jupiter-engine</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>org.junit.platform</groupId>
+            <artifactId>junit-platform-engine</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <!-- Lists the classes of a tier. -->
+        <dependency>
+            <groupId>org.junit.platform</groupId>
+            <artifactId>junit-platform-launcher</artifactId>
             <scope>test</scope>
         </dependency>
         <dependency>
@@ -296,9 +313,29 @@
                         <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
                         <!-- A preparation in the background would outlive its test. -->
                         <QUORATE_STARTUP_CACHE>off</QUORATE_STARTUP_CACHE>
-                        <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
                     </environmentVariables>
                 </configuration>
+            </plugin>
+            <plugin>
+                <!-- Installs the tier's etcd releases into Quorate's cache, with the jar that was just built. -->
+                <groupId>org.codehaus.mojo</groupId>
+                <artifactId>exec-maven-plugin</artifactId>
+                <executions>
+                    <execution>
+                        <id>install-etcd</id>
+                        <phase>pre-integration-test</phase>
+                        <goals>
+                            <goal>exec</goal>
+                        </goals>
+                        <configuration>
+                            <skip>${tests.install.skip}</skip>
+                            <executable>${project.basedir}/install-etcd</executable>
+                            <arguments>
+                                <argument>${tests.tier}</argument>
+                            </arguments>
+                        </configuration>
+                    </execution>
+                </executions>
             </plugin>
             <plugin>
                 <!-- No main code here, so no jar either. -->
@@ -387,6 +424,45 @@
     </build>
 
     <profiles>
+        <profile>
+            <!-- -Dtests.list=FILE writes the test classes of the tier to a file. -->
+            <id>list</id>
+            <activation>
+                <property>
+                    <name>tests.list</name>
+                </property>
+            </activation>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.codehaus.mojo</groupId>
+                        <artifactId>exec-maven-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <id>list</id>
+                                <phase>package</phase>
+                                <goals>
+                                    <goal>exec</goal>
+                                </goals>
+                                <configuration>
+                                    <executable>${java.home}/bin/java</executable>
+                                    <classpathScope>test</classpathScope>
+                                    <arguments>
+                                        <argument>-XX:TieredStopAtLevel=1</argument>
+                                        <argument>-classpath</argument>
+                                        <classpath/>
+                                        <argument>dev.quorate.tests.support.TierClasses</argument>
+                                        <argument>${tests.list}</argument>
+                                        <argument>${tests.unit.tags}</argument>
+                                        <argument>${tests.integration.tags}</argument>
+                                    </arguments>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
         <profile>
             <id>coverage</id>
             <activation>

@@ -41,8 +41,8 @@ show_progress() {
     # An exit code above 128 means that the read has timed out.
     while IFS= read -r -t 10 line || [ $? -gt 128 ]; do
         message=
-        if [[ $line =~ ---\ .*\ @\ quorate-([a-z-]+) ]]; then
-            module=${BASH_REMATCH[1]/#tests/src\/test}
+        if [[ $line =~ \]\ Building\ Quorate:\ ([^ ]+) ]]; then
+            module=${BASH_REMATCH[1]}
         elif [[ $line = *'] Compiling '* && $module != "$compiled" ]]; then
             compiled=$module
             message="  Compiling $module"
@@ -155,33 +155,44 @@ build() {
     rm -f cli/dist/target/lib/quorate.jar
     # This build runs long enough to benefit from C2, which .mvn/jvm.config disables.
     if ! MAVEN_OPTS="-XX:TieredStopAtLevel=4 -XX:+UseParallelGC -Xmx2g ${MAVEN_OPTS:-}" maven 0 package -DskipTests; then
-        printf '\n%s\n\nFAILED: the build has errors. See %s\n' "$(maven_errors)" "$log"
-        exit 1
+        fail_build
     fi
+}
+
+fail_build() {
+    printf '\n%s\n\nFAILED: the build has errors. See %s\n' "$(maven_errors)" "$log"
+    exit 1
+}
+
+# Writes the classes of the tier $1 to $output/tier. JUnit selects them by the tags of the tier's profile.
+list_tier() {
+    if ! maven 0 package "-P$1" -DskipTests -Dmaven.main.skip -Dmaven.antrun.skip "-Dtests.list=$root/$output/tier"; then
+        fail_build
+    fi
+}
+
+# Runs the classes $2 of the tier $1, or the whole tier if $2 is empty.
+run_tier() {
+    local classes=$2
+    if [ -z "$classes" ]; then
+        list_tier "$1"
+        classes=$(<"$output/tier")
+    fi
+    run_tests "$1" "$classes"
 }
 
 # Runs the tests of the tier $1 in the classes $2, with further options for Maven. The reports show failed tests.
 # This function fails only if the deadline has stopped Maven.
 run_tests() {
-    local tier=$1 classes=$2 units integration tags status=0
+    local tier=$1 classes=$2 units integration status=0
     shift 2
     units=$(unit_tests "$classes")
     integration=$(integration_tests "$classes")
     local options=(
-        "-Dtests.tier=$tier" "-Dtests.reports=$root/$reports" "-Dtests.tmp=$scratch" -Dtests.forks=2
-        -Dmaven.main.skip -Dmaven.antrun.skip -Dmaven.test.failure.ignore
-        "-Dtest=${units:-None}" -Dsurefire.failIfNoSpecifiedTests=false
-        "-Dit.test=${integration:-None}" -Dfailsafe.failIfNoSpecifiedTests=false
+        "-P$tier" "-Dtests.reports=$root/$reports" "-Dtests.tmp=$scratch"
+        -Dmaven.main.skip -Dmaven.antrun.skip -Dtests.install.skip -Dmaven.test.failure.ignore
+        "-Dtest=${units:-None}" "-Dit.test=${integration:-None}"
     )
-    case $tier in
-        default | check) tags= ;;
-        smoke) tags=smoke ;;
-        full) tags='!explore' ;;
-        explore) tags='explore|sampled' ;;
-    esac
-    if [ -n "$tags" ]; then
-        options+=("-Dtests.unit.tags=$tags" "-Dtests.integration.tags=$tags")
-    fi
     # Failsafe would add the failures of an earlier run.
     rm -f src/test/target/failsafe-reports/failsafe-summary.xml
     say "Running test classes: $(wc -w <<<"$classes")"

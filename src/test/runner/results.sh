@@ -14,7 +14,7 @@ read_reports() {
 
 # Prints a line for each class: suite, class, seconds, tests, failed tests and skipped tests.
 class_results() {
-    read_reports "$SUITE_OF"' /^<testsuite / {
+    UNIT_SUITES=$(unit_suites) read_reports "$SUITE_OF"' /^<testsuite / {
         last = split(attribute("name"), part, ".")
         suite = suite_of(attribute("name"))
         print suite, part[last], attribute("time"), attribute("tests"), attribute("failures") + attribute("errors"), attribute("skipped")
@@ -68,6 +68,8 @@ require_results_for() {
     local name class method
     for name; do
         class=${name%#*} method=
+        # The results name only the top-level folder of a module.
+        class=${class%/*}
         if [[ $name = *'#'* ]]; then
             method=${name#*#}
         fi
@@ -181,7 +183,7 @@ suite_rows() {
         entries suites | sed 's/^/budget /'
         find "$reports" -name times -exec sed 's/^/time /' {} +
         class_results | sed 's/^/result /'
-    } | awk "$SUITE_OF"'
+    } | UNIT_SUITES=$(unit_suites) awk "$SUITE_OF"'
         $1 == "budget" {budget[$2] = $3}
         $1 == "time" {wall[suite_of($2)] += $3 / 6000; processor[suite_of($2)] += $4 / 6000}
         $1 == "result" {tests[$2] += $5; failed[$2] += $6; skipped[$2] += $7}
@@ -204,6 +206,6 @@ check_parts() {
     difference=$(comm -3 <(all_classes) <(cat "${@/%//classes}" | sort) | tr -d '\t' | uniq)
     [ -z "$difference" ] || problems+=("These classes were not in exactly one part, so a part is missing or was given twice:"$'\n'"$difference")
     # A class whose tests all belong to the tier explore has no result.
-    missing=$(comm -23 <(all_classes) <(classes_tagged explore) | without_results)
+    missing=$(find "$@" -maxdepth 1 -name tier -exec cat {} + | sort -u | without_results)
     [ -z "$missing" ] || problems+=("These classes have no result:"$'\n'"$missing")
 }

@@ -9,6 +9,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.ArchRule;
 
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +30,7 @@ import javax.tools.ToolProvider;
 
 /// Tests the rules themselves: each must report a planted violation, and none may report the
 /// planted classes that are allowed.
+@Tag("convention")
 class ArchitectureRulesTest {
     private static final List<Planted> VIOLATIONS =
             List.of(

@@ -16,6 +16,7 @@ import dev.quorate.manager.spec.value.ClusterVersion;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,6 +34,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Checks the code against [ArchitectureRules].
+@Tag("convention")
 class ArchitectureTest {
     private static JavaClasses product;
     private static JavaClasses everything;

@@ -9,6 +9,7 @@ import com.sun.source.util.JavacTask;
 import com.sun.source.util.TreePathScanner;
 
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +24,7 @@ import java.util.regex.Pattern;
 import javax.tools.ToolProvider;
 
 /// Checks that a condition in the main code is an `if` or a `switch`.
+@Tag("convention")
 class ConditionalStyleTest {
     private static final Pattern FILTER_AS_IF = Pattern.compile("\\.filter\\(\\s*_\\s*->");
 

@@ -6,6 +6,7 @@ import dev.quorate.cli.Main;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.tests.local.installation.Guide;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -18,6 +19,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Checks that every command in the guides has subcommands and options that exist.
+@Tag("convention")
 class DocumentedCommandsTest {
     private static final Pattern WORD = Pattern.compile("(?:'[^']*'|\"[^\"]*\"|\\S)+");
 

@@ -12,6 +12,7 @@ import com.google.googlejavaformat.java.StringWrapper;
 
 import dev.quorate.io.Sha256;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -25,6 +26,7 @@ import java.util.TreeMap;
 /// Checks that all sources are formatted with google-java-format (AOSP: 4 spaces, 100 columns).
 ///
 /// With `-Dformat=apply`, reformats the files instead of failing.
+@Tag("convention")
 class FormattingTest {
     private static final boolean APPLY = "apply".equals(System.getProperty("format"));
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Checkout;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.Comparator;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /// Checks the dependencies that the modules declare. Maven checks that their code uses no others.
+@Tag("convention")
 class ModulesTest {
     private static final List<String> FOLDERS =
             List.of("certs", "etcd-manager", "backup", "restore", "cli");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.ResultJson;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 
 /// Pins the API's description, so that a rename in Java cannot change the API unnoticed. After an
 /// intended change, rewrite it with `-Dformat=apply`.
+@Tag("convention")
 class OpenApiTest {
     private final Path root = Repository.current().root();
 

@@ -2,6 +2,7 @@ package dev.quorate.tests.conventions;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -9,6 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.util.regex.Pattern;
 
 /// Checks that only the front ends format progress and warnings.
+@Tag("convention")
 class ProgressFormatTest {
     private static final Pattern FORMATTED =
             Pattern.compile(

@@ -2,6 +2,7 @@ package dev.quorate.tests.conventions;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -17,6 +18,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Checks that the reliability tables cover the required failures and refer to existing tests.
+@Tag("convention")
 class ReliabilityTableTest {
     private static final String RELIABILITY = "docs/reference/reliability.md";
     private static final String PEER_FAULTS = "docs/development/peer-faults.md";

@@ -2,6 +2,7 @@ package dev.quorate.tests.conventions;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -16,6 +17,7 @@ import java.util.stream.Stream;
 
 /// Checks that scripts and printed procedures leave etcd's files to `files.sh` and `DataProcedure`,
 /// which `PlantedLinksIT` attacks.
+@Tag("convention")
 class RootScriptsTest {
     /// The implementation itself, and the scripts that run as etcd's account.
     private static final Set<String> EXEMPT = Set.of("files.sh", "start-guard.sh", "launch.sh");

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.quorate.Problem;
 import dev.quorate.manager.json.JsonFormat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.lang.reflect.ParameterizedType;
@@ -25,6 +26,7 @@ import java.util.TreeSet;
 ///
 /// After a rename, keep the stored name with `@JsonProperty`. After an intended change of a format,
 /// rewrite the list with `-Dformat=apply`.
+@Tag("convention")
 class StoredFormatsTest {
     private static final List<String> STORED_TYPES =
             List.of(

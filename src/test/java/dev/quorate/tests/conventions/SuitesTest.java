@@ -2,7 +2,10 @@ package dev.quorate.tests.conventions;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.file.Path;
 import java.util.Set;
@@ -11,6 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /// Checks that every test belongs to a documented suite and tier.
+@Tag("convention")
 class SuitesTest {
     private static final Pattern TAG = Pattern.compile("@Tag\\(\"(\\w+)\"\\)");
 
@@ -92,14 +96,22 @@ class SuitesTest {
                                 .toList());
     }
 
-    /// The runner finds these methods by the line after the tag.
-    @Test
-    void tagSeedsIsTheLastAnnotationOfItsMethod() {
+    /// These tags move a class from the default tier to the tier `check`.
+    @ParameterizedTest
+    @CsvSource({"conventions, convention", "simulation, simulation"})
+    void exactlyTheTestsOfThesePackagesHaveTheirTag(String packageName, String tag) {
+        var tagged = Pattern.compile("(?m)^@Tag\\(\"" + tag + "\"\\)");
+
         assertThat(repository.sources())
-                .noneMatch(source ->
-                        Pattern.compile("(?m)^ *@Tag\\(\"seeds\"\\)\\n(?! +void )")
-                                .matcher(Repository.read(source))
-                                .find());
+                .filteredOn(source -> tagged.matcher(Repository.read(source)).find())
+                .isNotEmpty()
+                .containsExactlyElementsOf(
+                        repository.sources().stream()
+                                .filter(source ->
+                                        repository
+                                                .relative(source)
+                                                .matches(".*/" + packageName + "/.*Test\\.java"))
+                                .toList());
     }
 
     /// A mistyped tag would silently move a test to another tier.
@@ -120,7 +132,7 @@ class SuitesTest {
     private Set<String> suites() {
         var suites = new TreeSet<String>();
         for (var module : Repository.MODULES) {
-            suites.add(Path.of(module).getFileName().toString());
+            suites.add(Path.of(module).getName(0).toString());
         }
         for (var source : repository.files("src/test/java", ".java")) {
             if (source.toString().matches(".*(Test|IT)\\.java")) {

@@ -7,6 +7,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.tests.support.CommandRun;
 
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,9 +20,10 @@ import java.util.List;
 
 /// Tests `src/test/run` in a miniature checkout. A script takes the place of Maven, so that tests
 /// can fail, crash and be skipped on request.
+@Tag("convention")
 class TestRunnerTest {
     /// Writes the output and the reports of Surefire 3.5. The file named after a class has its
-    /// outcome.
+    /// outcome, and the files in `tiers` have the classes that JUnit would find.
     private static final String MAVEN =
             """
             echo "$*" >options
@@ -30,6 +32,8 @@ class TestRunnerTest {
                     -Dtests.reports=*) reports=${option#*=} ;;
                     -Dtest=dev* | -Dit.test=dev*) classes+=,${option#*=} ;;
                     -Dtests.seed=*) seed=" ${option#*=}" ;;
+                    -P*) tier=${option#-P} ;;
+                    -Dtests.list=*) cp "tiers/$tier" "${option#*=}" ;;
                 esac
             done
             for class in ${classes//,/ }; do
@@ -76,11 +80,17 @@ class TestRunnerTest {
         write("docs/reports/full.md", "");
         write("certs/pki/src/test/java/dev/quorate/certs/KeyTest.java", "");
         write("certs/base/src/test/java/dev/quorate/Fixture.java", "");
-        write("cli/services/src/test/java/dev/quorate/app/SweepTest.java", "@Tag(\"sampled\")");
-        write(
-                "src/test/java/dev/quorate/tests/local/repair/JourneyIT.java",
-                "@Tag(\"journey\")\n@Tag(\"smoke\")");
+        write("cli/services/src/test/java/dev/quorate/app/SweepTest.java", "");
+        write("src/test/java/dev/quorate/tests/local/repair/JourneyIT.java", "");
         write("src/test/java/dev/quorate/tests/local/repair/FaultIT.java", "");
+        String sweep = "dev.quorate.app.SweepTest\n";
+        String key = "dev.quorate.certs.KeyTest\n";
+        String journey = "dev.quorate.tests.local.repair.JourneyIT\n";
+        write("tiers/default", sweep + key + journey);
+        write("tiers/check", key);
+        write("tiers/smoke", journey);
+        write("tiers/full", sweep + key + "dev.quorate.tests.local.repair.FaultIT\n" + journey);
+        write("tiers/explore", sweep);
     }
 
     @Test
@@ -95,20 +105,31 @@ class TestRunnerTest {
     }
 
     @Test
-    void defaultTierAndCheckTogetherRunEveryUnitTest() throws Exception {
-        write("src/test/java/dev/quorate/tests/conventions/StyleTest.java", "");
-        write(
-                "src/test/java/dev/quorate/tests/simulation/DayTest.java",
-                "    @Tag(\"seeds\")\n    void works() {\n");
-
-        run("").expect(0);
-        assertThat(takeClassesThatRan())
-                .containsExactly("SweepTest", "KeyTest", "DayTest", "JourneyIT");
-        assertThat(checkout.resolve("options")).content().contains("DayTest#works", "-Dquick");
-
+    void tierRunsTheClassesOfItsProfile() throws Exception {
         run("check").expect(0);
-        assertThat(takeClassesThatRan()).containsExactly("StyleTest", "DayTest");
-        assertThat(checkout.resolve("options")).content().doesNotContain("#works", "-Dquick");
+        assertThat(takeClassesThatRan()).containsExactly("KeyTest");
+        assertThat(checkout.resolve("options"))
+                .content()
+                .contains("-Pcheck")
+                .doesNotContain("-Dquick");
+
+        run("smoke").expect(0);
+        assertThat(takeClassesThatRan()).containsExactly("JourneyIT");
+        assertThat(checkout.resolve("options")).content().contains("-Psmoke", "-Dquick");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"cli, SweepTest", "certs, KeyTest", "certs/pki, KeyTest"})
+    void folderOrModuleNamesItsUnitTests(String suite, String test) throws Exception {
+        run(suite).expect(0);
+
+        assertThat(takeClassesThatRan()).containsExactly(test);
+    }
+
+    @Test
+    void exploreRefusesAClassOfAnotherTier() throws Exception {
+        assertThat(run("explore 5 FaultIT").expect(2).out()).contains("has the tag explore");
+        assertThat(checkout.resolve("ran")).doesNotExist();
     }
 
     @Test
@@ -131,7 +152,7 @@ class TestRunnerTest {
 
     @Test
     void partsCombineIntoOneReportOnlyIfEachClassIsInExactlyOne() throws Exception {
-        write("src/test/suites", "certs 2 a\napp 1 b\nlocal.repair 3 c\n");
+        write("src/test/suites", "certs 2 a\ncli 1 b\nlocal.repair 3 c\n");
         run("part 1/2").expect(0);
         assertThat(takeClassesThatRan()).containsExactly("FaultIT", "JourneyIT");
         run("part 2/2").expect(0);
@@ -154,7 +175,7 @@ class TestRunnerTest {
 
     @Test
     void combinedReportFailsIfAPartHasNoResults() throws Exception {
-        write("src/test/suites", "certs 2 a\napp 1 b\nlocal.repair 3 c\n");
+        write("src/test/suites", "certs 2 a\ncli 1 b\nlocal.repair 3 c\n");
         run("part 1/2").expect(0);
         run("part 2/2").expect(0);
         DurableFiles.deleteTree(checkout.resolve("target/tests/part-2/reports"));
@@ -167,7 +188,7 @@ class TestRunnerTest {
 
     @Test
     void reportMarksAnExceededBudgetAndPasses() throws Exception {
-        write("src/test/suites", "certs 2 a\napp 1 b\nlocal.repair 3 c\n");
+        write("src/test/suites", "certs 2 a\ncli 1 b\nlocal.repair 3 c\n");
         run("part 1/1").expect(0);
         Path times = checkout.resolve("target/tests/part-1/reports/times");
         assertThat(times).content().containsPattern("dev.quorate.certs.KeyTest \\d+ \\d+");
@@ -179,7 +200,7 @@ class TestRunnerTest {
 
         assertThat(checkout.resolve("docs/reports/full.md"))
                 .content()
-                .contains("| certs | 3.0 | 2, **exceeded** | 5.0 |", "| app | 0.5 | 1 | 0.1 |");
+                .contains("| certs | 3.0 | 2, **exceeded** | 5.0 |", "| cli | 0.5 | 1 | 0.1 |");
     }
 
     @Test
@@ -258,7 +279,6 @@ class TestRunnerTest {
     @CsvSource({
         "local.repair nothing, no suite or test class \"nothing\"",
         "explore, needs a time limit",
-        "explore 5 FaultIT, has the tag explore",
         "full local, cannot be combined",
         "again, no full run"
     })

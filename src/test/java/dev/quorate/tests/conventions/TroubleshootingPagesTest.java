@@ -6,6 +6,7 @@ import dev.quorate.app.notify.RunbookUrl;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.tests.local.installation.Guide;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -21,6 +22,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Checks that every alert and symptom leads to a page that says what to do.
+@Tag("convention")
 class TroubleshootingPagesTest {
     private static final String CONDITIONS = "docs/reference/conditions.md";
     private static final String TROUBLESHOOTING = "docs/troubleshooting.md";

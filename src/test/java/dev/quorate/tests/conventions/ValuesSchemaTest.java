@@ -2,6 +2,7 @@ package dev.quorate.tests.conventions;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import tools.jackson.core.util.DefaultIndenter;
@@ -15,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// Checks that the chart agrees with the files that it repeats. A chart cannot refer to them.
+@Tag("convention")
 class ValuesSchemaTest {
     private static final JsonMapper JSON = new JsonMapper();
 

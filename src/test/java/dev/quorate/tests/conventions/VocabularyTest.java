@@ -2,6 +2,7 @@ package dev.quorate.tests.conventions;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -14,6 +15,7 @@ import java.util.regex.Pattern;
 
 /// Checks that each word of the glossary and the architecture keeps its one meaning, in the main
 /// code and in the documentation.
+@Tag("convention")
 class VocabularyTest {
     private static final Repository REPOSITORY = Repository.current();
 

@@ -2,12 +2,14 @@ package dev.quorate.tests.conventions;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.regex.Pattern;
 
 /// Checks that no behavior depends on the wording of Quorate's own messages. Use an enum or an
 /// error code instead.
+@Tag("convention")
 class WordingTest {
     private static final Pattern SEARCHES_MESSAGE =
             Pattern.compile(

@@ -7,6 +7,7 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.tests.support.CommandRun;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -22,6 +23,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Tests the member commands on adopted clusters.
+@Tag("simulation")
 class AdoptedMemberScenariosTest {
     private static final String REPLACE = "member replace etcd1";
     private static final String UNSTOPPED = " --override unreachable-hosts --reason stopped --yes";

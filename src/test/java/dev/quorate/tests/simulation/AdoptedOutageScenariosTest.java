@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.spec.AdoptedAccess.Installation;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /// Tests the nodes that Quorate has blocked, when something else happens to the cluster.
+@Tag("simulation")
 class AdoptedOutageScenariosTest {
     @Test
     void startAfterAnOutageLeavesARemovedNodeBlocked() throws IOException {

@@ -6,6 +6,7 @@ import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.util.List;
 
 /// Tests what the daemon repairs on an adopted cluster, and what it leaves to the owner.
+@Tag("simulation")
 class AdoptedRepairScenariosTest {
     @Test
     void repairsNothingWithoutTheOptIn() throws IOException {

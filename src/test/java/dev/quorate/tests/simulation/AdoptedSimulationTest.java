@@ -31,6 +31,7 @@ import java.util.stream.Stream;
 ///
 /// `-Dsimulation.adopted.seeds=N` sets the number of seeds, and `-Dtests.seed=N` the first.
 @Tag("sampled")
+@Tag("simulation")
 class AdoptedSimulationTest {
     private static final List<Installation> INSTALLATIONS =
             List.of(Installation.KUBEADM, Installation.SYSTEMD, Installation.DEBIAN);

@@ -2,11 +2,13 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 
 /// Tests what `backup now` says about its work.
+@Tag("simulation")
 class BackupReportScenariosTest {
     @Test
     void backupSaysWhyNoMemberHasVerifiedIt() throws IOException {

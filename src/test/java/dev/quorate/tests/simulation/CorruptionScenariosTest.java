@@ -2,6 +2,7 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -9,6 +10,7 @@ import java.nio.file.Files;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /// Tests that the files of a crashing member decide whether it is replaced.
+@Tag("simulation")
 class CorruptionScenariosTest {
     @Test
     void daemonReplacesAMemberWithDamagedPages() throws IOException {

@@ -13,6 +13,7 @@ import dev.quorate.tests.support.CommandRun;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -27,6 +28,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// Creations that end with a first backup. `SshCreationIT` has the parts that need real SSH.
+@Tag("simulation")
 class CreationScenariosTest {
     private Deployment deployment;
     private String create;

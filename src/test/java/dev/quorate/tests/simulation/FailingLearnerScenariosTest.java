@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.tests.support.CommandRun;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 import java.util.Collections;
 
 /// Tests the repair of an adopted cluster's node on which etcd exits after every start.
+@Tag("simulation")
 class FailingLearnerScenariosTest {
     @Test
     void daemonStopsAfterOneLearner() throws IOException {

@@ -25,6 +25,7 @@ import java.util.stream.Gatherers;
 /// Plays the game days on the model. `-Dsimulation.gamedays=N` sets the number of seeds, and
 /// `-Dtests.seed=N` the first.
 @Tag("sampled")
+@Tag("simulation")
 class GameDaySimulationTest {
     /// Longer than status may take to notice that the cluster is not protected.
     private static final int TROUBLE_SECONDS = 200;

@@ -2,11 +2,13 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 
 /// Tests that `backup status` reports only real losses, and that each report has an end.
+@Tag("simulation")
 class GapScenariosTest {
     private static void writeAndCompact(Story story) {
         story.deployment.pass(5);

@@ -16,6 +16,7 @@ import java.io.IOException;
 /// Plays [HistoryDay]s. `-Dsimulation.historydays=N` sets the number of seeds, and `-Dtests.seed=N`
 /// the first.
 @Tag("sampled")
+@Tag("simulation")
 class HistoryDaySimulationTest {
     private static final int DISASTERS = 3;
     private static final int SEEDS_FOR_PLANTED_BUG = 40;

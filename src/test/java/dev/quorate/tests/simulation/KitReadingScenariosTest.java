@@ -9,6 +9,7 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.InProcessCli;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /// Checks on the model what commands take from a recovery kit.
+@Tag("simulation")
 class KitReadingScenariosTest {
 
     /// Gives the cluster a kit, and takes a backup for it.

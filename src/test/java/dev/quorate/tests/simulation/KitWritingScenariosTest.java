@@ -12,6 +12,7 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.local.gameday.Manager;
 import dev.quorate.tests.support.CommandRun;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -25,6 +26,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Checks on the model which commands write a recovery kit, and what they say about it.
+@Tag("simulation")
 class KitWritingScenariosTest {
     private static final String OUTDATED = "the recovery kit of cluster \"prod\" is outdated";
     private static final String ROTATE = "certs rotate-signing-key --wait";

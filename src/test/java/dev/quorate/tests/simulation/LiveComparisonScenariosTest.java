@@ -7,6 +7,7 @@ import dev.quorate.manager.simulation.Keyspace;
 import dev.quorate.manager.simulation.MemberImage;
 import dev.quorate.tests.support.CommandRun;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -19,6 +20,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /// Tests when a restore downloads a snapshot of the running cluster, and what follows from it.
+@Tag("simulation")
 class LiveComparisonScenariosTest {
     private static final String RESTORE = "restore run --latest --in-place --confirm prod";
 

@@ -10,6 +10,7 @@ import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Directories;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,6 +26,7 @@ import java.util.stream.Stream;
 
 /// Lets the owner install an empty etcd on the addresses of a lost cluster, which gives it the same
 /// ID.
+@Tag("simulation")
 class LostHistoryScenariosTest {
 
     private static final String RESTORE = "quorate restore run -c prod --latest --in-place";

@@ -15,6 +15,7 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.local.gameday.Scenario;
 import dev.quorate.tests.local.gameday.Site;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -30,6 +31,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
 /// Checks on the model that one manager is in charge, and that no retired setting returns.
+@Tag("simulation")
 class ManagerScenariosTest {
     private static Optional<FencingToken> tokenOn(Story story, int host) {
         return story.deployment.site.token(host);

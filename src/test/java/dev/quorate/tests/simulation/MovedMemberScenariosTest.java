@@ -2,11 +2,13 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 
 /// Tests that the operator learns of a member whose replacement has another address.
+@Tag("simulation")
 class MovedMemberScenariosTest {
     private static final String MOVED = "a member has moved to another address";
 

@@ -8,6 +8,7 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.InProcessCli;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.util.Optional;
 
 /// Checks on the model that the kit of the first day does not restore old data after a move to
 /// another store.
+@Tag("simulation")
 class MovedStoreScenariosTest {
     private static final String LATEST = "restore plan --latest";
     private static final String MOVED = "have moved from";

@@ -7,6 +7,7 @@ import dev.quorate.app.status.model.Condition;
 import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 
 /// Tests the notifications of whole operations and outages. It checks the status more often than
 /// the daemon does.
+@Tag("simulation")
 class NotificationScenariosTest {
     @ParameterizedTest
     @ValueSource(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.manager.simulation.MemberImage;
 import dev.quorate.tests.support.Directories;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.net.ConnectException;
 import java.util.List;
 
 /// Tests that the data of a returned member is not declared harmless without evidence.
+@Tag("simulation")
 class OldDataScenariosTest {
     private static final String OVERRIDE = " --override unreachable-hosts --reason checked";
 

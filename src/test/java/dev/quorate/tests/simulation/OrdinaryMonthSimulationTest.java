@@ -11,6 +11,7 @@ import java.io.IOException;
 /// Plays [OrdinaryMonth]s. `-Dsimulation.months=N` sets the number of seeds, and `-Dtests.seed=N`
 /// the first.
 @Tag("sampled")
+@Tag("simulation")
 class OrdinaryMonthSimulationTest {
     @Test
     @Tag("seeds")

@@ -8,6 +8,7 @@ import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Directories;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.util.List;
 
 /// Compares the status of ten outages with the files in `src/test/outages`. `src/test/run format`
 /// rewrites the files.
+@Tag("simulation")
 class OutageScreensTest {
     private static final int LINES_MAX = 24;
     private static final int COLUMNS_MAX = 100;

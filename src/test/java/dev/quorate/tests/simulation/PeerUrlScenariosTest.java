@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.spec.AdoptedAccess.Installation;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// Tests nodes that advertise another spelling of their peer URL than the member list has.
+@Tag("simulation")
 class PeerUrlScenariosTest {
     private static final List<Integer> NODES = List.of(1, 2, 3);
 

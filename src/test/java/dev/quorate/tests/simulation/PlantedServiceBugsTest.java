@@ -6,6 +6,7 @@ import dev.quorate.Checkout;
 import dev.quorate.manager.simulation.PlantedSource;
 import dev.quorate.manager.simulation.Violation;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,6 +18,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /// Plants a bug in the source of a real service, and requires that a scenario fails.
+@Tag("simulation")
 class PlantedServiceBugsTest {
     /// @param file the class below `dev.quorate.app`, or `plan/` or `history/` and a class there
     record Edit(String file, String right, String wrong) {
@@ -261,8 +263,8 @@ class PlantedServiceBugsTest {
                                         "Trust trust = plan.baseline().trust();",
                                         "Trust trust = plan.baseline().trust(); caller ="
                                             + " caller.confirming(dev.quorate.manager.claim.SettingsConfirmation.of(clusters.registry().adoptedBefore(spec.name()).isEmpty()"
-                                            + " ? java.util.List.of() :"
-                                            + " clusters.managerState().clusterDirectory(spec.name()).settings().weakenings(spec)));")),
+                                            + " ? java.util.List.of() : new"
+                                            + " dev.quorate.manager.claim.SettingsGate(clusters.managerState().clusterDirectory(spec.name())).weakenings(spec)));")),
                         SettingsSimulationTest.class,
                         "adoptionAfterForgettingKeepsTheRetention");
 

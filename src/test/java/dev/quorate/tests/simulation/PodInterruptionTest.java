@@ -9,6 +9,7 @@ import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.tests.simulation.PodStory.Fault;
 import dev.quorate.tests.support.CommandRun;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -17,6 +18,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Kills the repair of a pod before each of its side effects. The operator then runs the command
 /// that status prints. Only the full tier tries every side effect with every fault.
+@Tag("simulation")
 class PodInterruptionTest {
     /// Every repair has at least this many side effects.
     private static final int EFFECTS_MIN = 20;

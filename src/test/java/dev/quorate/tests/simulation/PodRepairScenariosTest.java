@@ -16,6 +16,7 @@ import dev.quorate.manager.simulation.ModelStatefulSet.Access;
 import dev.quorate.tests.simulation.PodStory.Fault;
 import dev.quorate.tests.support.CommandRun;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -27,6 +28,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /// Tests the member commands on a StatefulSet, and that each refusal changes nothing.
+@Tag("simulation")
 class PodRepairScenariosTest {
     private static final String DEAD_NODE = " --override unreachable-hosts --reason off --yes";
     private static final String OTHER_DATA = " --override different-data --reason checked --yes";

@@ -14,6 +14,7 @@ import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.simulation.PodStory.Fault;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// Tests what `cluster status` says about the pods of a StatefulSet, and that its commands work.
+@Tag("simulation")
 class PodStatusScenariosTest {
     private static final String NEXT_REPLACE = "Next: quorate member replace etcd-1 -c prod";
     private static final String NEXT_RECOVER = "Next: quorate dr recover-quorum -c prod";

@@ -5,12 +5,14 @@ import static dev.quorate.tests.simulation.PodStory.play;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 import java.util.List;
 
 /// Tests the member commands on pods that a quorum recovery has left blocked.
+@Tag("simulation")
 class PodSurvivorScenariosTest {
     private static final String START = "member start etcd-1";
 

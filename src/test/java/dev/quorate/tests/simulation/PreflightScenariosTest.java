@@ -14,6 +14,7 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.drill.RestoreReadiness;
 import dev.quorate.tests.support.CommandRun;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 
 /// Tests that a known fault refuses a stop or a defragmentation, and what it never refuses.
+@Tag("simulation")
 class PreflightScenariosTest {
     private static final String EXPIRED = "the peer certificate of prod-1 expired";
     private static final String OVERRIDE = " --override preflight --reason tested";

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.tests.support.CommandRun;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// Tests what `dr recover-manager` says about the notifications of the new manager.
+@Tag("simulation")
 class RecoveredAlertingTest {
     private static final String WARNING = "daemon.yaml is not recovered";
 

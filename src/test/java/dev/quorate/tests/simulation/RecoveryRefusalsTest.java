@@ -24,6 +24,7 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.local.gameday.Site;
 import dev.quorate.tests.support.Directories;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -41,6 +42,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /// Tests one refusal of a restore, a quorum recovery or a takeover each.
+@Tag("simulation")
 class RecoveryRefusalsTest {
     private static final String OVERRIDE = " --override unreachable-hosts --reason checked";
 

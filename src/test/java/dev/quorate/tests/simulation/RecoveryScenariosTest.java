@@ -10,6 +10,7 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.local.gameday.Site;
 import dev.quorate.tests.support.Directories;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -26,6 +27,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /// Tests the decisions of an in-place restore, an undo and a quorum recovery.
+@Tag("simulation")
 class RecoveryScenariosTest {
     @Test
     void restoreSavesTheOldStateAndBacksUpTheNewOne() throws IOException {

@@ -19,6 +19,7 @@ import java.util.stream.Gatherers;
 /// Plays seeds of [RecoveryDay]. `-Dsimulation.recoveries=N` sets their number, and
 /// `-Dtests.seed=N` the first.
 @Tag("sampled")
+@Tag("simulation")
 class RecoverySimulationTest {
     @Test
     @Tag("seeds")

@@ -12,6 +12,7 @@ import dev.quorate.tests.local.gameday.Site;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Directories;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -29,6 +30,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// Tests what happens between the plan of a recovery and its point of no return.
+@Tag("simulation")
 class RecoverySourceScenariosTest {
     private static final String RECOVER = "dr recover-quorum";
     private static final String OVERRIDE = " --override silent-members --reason checked";

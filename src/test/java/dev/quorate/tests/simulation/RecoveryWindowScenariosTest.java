@@ -12,6 +12,7 @@ import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.ManagerState;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import tools.jackson.databind.JsonNode;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /// Tests that status reports the points that a restore can reach.
+@Tag("simulation")
 class RecoveryWindowScenariosTest {
 
     @Test

@@ -6,6 +6,7 @@ import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.EtcdException.Kind;
 import dev.quorate.tests.support.CommandRun;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.function.IntPredicate;
 
 /// Tests that a member that rejects Quorate is reported, and not waited for like a slow start.
+@Tag("simulation")
 class RejectionScenariosTest {
     /// The ways in which a probe shows a rejection.
     enum Fault {

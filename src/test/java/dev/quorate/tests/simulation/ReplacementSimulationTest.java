@@ -23,6 +23,7 @@ import java.util.stream.Stream;
 /// second failure. The operator then follows Quorate's advice, and every lost write must have been
 /// announced. The tier `explore` tries every side effect.
 @Tag("sampled")
+@Tag("simulation")
 class ReplacementSimulationTest {
     /// Every replacement has more side effects than this.
     private static final int EFFECTS_MIN = 61;

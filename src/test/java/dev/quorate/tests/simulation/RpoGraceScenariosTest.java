@@ -9,6 +9,7 @@ import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 
 /// Tests when a missed RPO causes no notification.
+@Tag("simulation")
 class RpoGraceScenariosTest {
     private static final Condition RPO = Condition.of(Condition.Reason.RPO_MISSED, "RPO is 2m");
 

@@ -21,6 +21,7 @@ import java.util.Optional;
 /// Plays [SettingsDay]s. `-Dsimulation.settings.seeds=N` sets the number of seeds, and
 /// `-Dtests.seed=N` the first.
 @Tag("sampled")
+@Tag("simulation")
 class SettingsSimulationTest {
     private static final int STEPS = 12;
 

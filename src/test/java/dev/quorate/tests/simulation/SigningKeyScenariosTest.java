@@ -20,6 +20,7 @@ import dev.quorate.tests.local.gameday.Manager;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.InProcessCli;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,6 +38,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /// Rotates the signing key of a model cluster. A copy of the state plays the holder of the old key.
+@Tag("simulation")
 class SigningKeyScenariosTest {
     private static final String ROTATE = "certs rotate-signing-key --wait";
 

@@ -6,6 +6,7 @@ import dev.quorate.manager.simulation.ModelSite;
 import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.tests.support.CommandRun;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
 /// Tests a loss of quorum that begins when a learner has been catching up for more than a minute.
+@Tag("simulation")
 class SlowLearnerScenariosTest {
     /// The transfer of this database takes 90 seconds.
     private static final long DATABASE_BYTES = 1_800_000_000;

@@ -6,6 +6,7 @@ import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.local.gameday.Manager;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /// Interrupts an in-place restore before and after it has written the checksum of its snapshot.
+@Tag("simulation")
 class SnapshotChecksumScenariosTest {
     private static StoredClusterState state(Story story) throws IOException {
         return ManagerState.open(story.deployment.home()).clusterDirectory(Deployment.CLUSTER);

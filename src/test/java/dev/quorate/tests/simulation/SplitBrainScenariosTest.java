@@ -9,6 +9,7 @@ import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.tests.support.CreatedCluster;
 import dev.quorate.tests.support.Directories;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,6 +23,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Tests what happens when members that a recovery could not stop return. In the model, a
 /// quarantine directory is named by its index.
+@Tag("simulation")
 class SplitBrainScenariosTest {
     private static final String OVERRIDE = " --override unreachable-hosts --reason checked";
 

@@ -21,6 +21,7 @@ import dev.quorate.manager.state.ReconcileStatus;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.support.Directories;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,6 +39,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Tests that HEALTHY means healthy and protected, with no objective in the spec.
+@Tag("simulation")
 class StatusScenariosTest {
     @Test
     void healthyStatusHasNoRowThatOnlySaysUnknown() throws IOException {

@@ -16,6 +16,7 @@ import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.support.CommandRun;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -26,6 +27,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /// Checks on the model how a manager takes its backups back after another has adopted them.
+@Tag("simulation")
 class TakeBackScenariosTest {
     private static final String TAKE_BACK = "cluster take-over" + ManagerDay.GO_BACK;
 

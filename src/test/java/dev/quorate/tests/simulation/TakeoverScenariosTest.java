@@ -16,6 +16,7 @@ import dev.quorate.manager.spec.AdoptedAccess.Installation;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -30,6 +31,7 @@ import java.util.stream.Stream;
 
 /// Checks on the model that an adoption, `cluster take-over` and `dr recover-manager` make the same
 /// checks.
+@Tag("simulation")
 class TakeoverScenariosTest {
     private static final String ANOTHER_MANAGER = "another manager changed cluster";
     private static final String STATE_CHANGED = "changed after this plan was made";

@@ -15,6 +15,7 @@ import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.manager.spec.AdoptedAccess.Installation;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -33,6 +34,7 @@ import java.util.Set;
 
 /// Plays game days with two faults that both stay open. The operator runs the first step that
 /// status prints, which must not be refused, and repeats that until neither fault is left.
+@Tag("simulation")
 class TwoFaultsSimulationTest {
     private static final int ROUNDS_MAX = 6;
 

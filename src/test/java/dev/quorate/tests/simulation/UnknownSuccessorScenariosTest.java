@@ -9,6 +9,7 @@ import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.support.AgeKeys;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -19,6 +20,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /// Checks what a manager does and reports after a key that it does not know has replaced its own.
+@Tag("simulation")
 class UnknownSuccessorScenariosTest {
     private static final String REFUSAL = "cannot weaken the protection or add readers";
     private static final String TAKE_OVER = "quorate cluster take-over -c prod";

@@ -13,6 +13,7 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.support.AgeKeys;
 import dev.quorate.tests.support.CommandRun;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.Closeable;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 
 /// Reaches weaker settings by the paths around `cluster apply`.
+@Tag("simulation")
 class WeakeningScenariosTest {
     private static final String WARNING =
             "this weakens the protection of cluster \"prod\": backup.retention.window 200d -> 14d";

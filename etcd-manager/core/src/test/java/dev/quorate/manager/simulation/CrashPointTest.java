@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.manager.simulation.Fault.Kind;
 import dev.quorate.manager.simulation.World.CrashPoint;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -13,6 +14,7 @@ import java.util.List;
 
 /// Kills or freezes the manager at each side effect of an operation, one per run. The cluster must
 /// end up healthy, whether the daemon resumes the operation or the operator reruns it.
+@Tag("simulation")
 class CrashPointTest {
     private static final Duration AT = Duration.ofMinutes(1);
 

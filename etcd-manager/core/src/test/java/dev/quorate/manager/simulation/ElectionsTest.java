@@ -11,6 +11,7 @@ import dev.quorate.manager.simulation.Fault.Kind;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.JournalEntry.Type;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.time.Duration;
@@ -19,6 +20,7 @@ import java.util.List;
 /// Tests behavior around leader elections. etcd requests carry no fencing token, so a change
 /// decided in one Raft term must not be sent in a later one. A cluster without quorum gets a few
 /// seconds to elect a leader.
+@Tag("simulation")
 class ElectionsTest {
     private static final Duration UNSTABLE_PERIOD = Duration.ofMinutes(10);
 

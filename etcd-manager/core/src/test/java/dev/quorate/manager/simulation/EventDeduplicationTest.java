@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.simulation.Fault.Kind;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.time.Duration;
 import java.util.List;
 
 /// Tests that an unrelated repair does not end or repeat an ongoing event.
+@Tag("simulation")
 class EventDeduplicationTest {
     @Test
     void reportsNospaceOnceDuringRestartsAndReplacements() {

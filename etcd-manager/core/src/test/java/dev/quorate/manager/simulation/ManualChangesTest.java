@@ -10,6 +10,7 @@ import dev.quorate.manager.simulation.Fault.Kind;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterEvent;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.time.Duration;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// Tests how the daemon handles changes that operators make by hand.
+@Tag("simulation")
 class ManualChangesTest {
     /// Otherwise the daemon would remove the lost member and leave the cluster with 2 of 3.
     @Test

@@ -8,6 +8,7 @@ import dev.quorate.manager.spec.HostSpec;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
+@Tag("simulation")
 class ModelHostsContractTest extends HostContract {
     private final World world =
             new World(

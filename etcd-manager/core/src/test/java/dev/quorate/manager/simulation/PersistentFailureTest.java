@@ -9,6 +9,7 @@ import dev.quorate.manager.simulation.Fault.Kind;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.JournalEntry.Type;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.time.Duration;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /// Tests long-lasting failures that the daemon cannot fix.
+@Tag("simulation")
 class PersistentFailureTest {
     private static final Duration DAY = Duration.ofDays(1);
 

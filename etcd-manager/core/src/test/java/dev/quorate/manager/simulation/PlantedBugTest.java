@@ -12,6 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// Tests the simulation itself: the expected invariant must detect each planted bug.
 @Tag("alone")
+@Tag("simulation")
 class PlantedBugTest {
     private static final int SEEDS_MAX = 2_000;
 

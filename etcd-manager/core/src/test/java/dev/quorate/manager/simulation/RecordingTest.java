@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.spec.value.EtcdVersion;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// Compares the model with results recorded from real etcd.
+@Tag("simulation")
 class RecordingTest {
     static final List<String> VERSIONS = List.of("3.4.23", "3.5.35", "3.6.16", "3.7.3");
 

@@ -23,6 +23,7 @@ import java.util.SplittableRandom;
 
 /// Runs upgrades, downgrades and changes of flags next to the daemon, with crashes and other
 /// faults. The operator repeats the command until it has reached a result.
+@Tag("simulation")
 class RolloutSimulationTest {
     private static final Duration AT = Duration.ofMinutes(1);
     private static final boolean FULL = TestTier.current().isThorough();

@@ -14,6 +14,7 @@ import java.util.function.LongFunction;
 
 /// Runs the manager through many random fault schedules and checks every invariant.
 @Tag("alone")
+@Tag("simulation")
 class SimulationTest {
     private static final long FIRST_SEED = TestTier.seed(1);
     private static final int SEEDS =

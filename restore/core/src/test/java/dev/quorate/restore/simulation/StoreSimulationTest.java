@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /// Tests that the recovery window stays restorable under store, cluster and manager faults.
+@Tag("simulation")
 class StoreSimulationTest {
     /// The seeds of the tier check. They must detect every planted bug.
     private static final int SEEDS = 25;

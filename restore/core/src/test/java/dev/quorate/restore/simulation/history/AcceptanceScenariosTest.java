@@ -16,6 +16,7 @@ import dev.quorate.restore.plan.RestoreTarget;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// Tests that a suspect key count and a gap each have an end.
+@Tag("simulation")
 class AcceptanceScenariosTest {
     @TempDir private Path directory;
     private HistoryWorld world;

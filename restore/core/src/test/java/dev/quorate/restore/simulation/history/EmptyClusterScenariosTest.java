@@ -11,6 +11,7 @@ import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoredObject;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.util.List;
 
 /// Tests a daemon that finds an empty etcd at the endpoints of its cluster, and keeps archiving.
+@Tag("simulation")
 class EmptyClusterScenariosTest {
 
     @TempDir private Path directory;

@@ -19,6 +19,7 @@ import dev.quorate.manager.etcd.WatchClient;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,6 +33,7 @@ import java.util.Optional;
 
 /// Tests single forks, mismatches and minorities, with encrypted backups and daemons without an
 /// identity.
+@Tag("simulation")
 class HistoryScenariosTest {
     private static final Endpoint FIRST = ModelCluster.MEMBERS.get(0);
     private static final Endpoint SECOND = ModelCluster.MEMBERS.get(1);

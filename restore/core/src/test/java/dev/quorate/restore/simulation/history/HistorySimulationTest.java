@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Optional;
 
 /// Tests that every restore is a state that a cluster really had; see [HistorySimulation].
+@Tag("simulation")
 class HistorySimulationTest {
     /// The first two seeds are one encrypted run with faults, and one run without.
     private static final int FIRST_SEED = 14;

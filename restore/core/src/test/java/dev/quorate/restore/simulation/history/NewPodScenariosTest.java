@@ -14,6 +14,7 @@ import dev.quorate.restore.simulation.history.Node.Writer;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +30,7 @@ import java.util.Optional;
 
 /// Tests a pod that starts without a state, after a compaction has removed every revision that the
 /// store knows.
+@Tag("simulation")
 class NewPodScenariosTest {
     @TempDir private Path directory;
     private HistoryWorld world;
