@@ -6,6 +6,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.StableCode;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -22,6 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Checks that the documentation matches the code and the repository layout.
+@Tag("convention")
 class DocumentationTest {
     private static final Set<String> TOP_LEVEL =
             Set.of(
@@ -107,13 +109,30 @@ class DocumentationTest {
     }
 
     @Test
-    void architectureListsEveryPackage() {
+    void architectureAndTheReadmeOfItsFolderListEveryModule() {
         String architecture = Repository.read(repository.root().resolve("docs/ARCHITECTURE.md"));
 
-        assertThat(packages())
-                .as("packages missing from the table in docs/ARCHITECTURE.md")
-                .filteredOn(name -> !architecture.contains("| `" + name + "` |"))
-                .isEmpty();
+        for (String module : Repository.MODULES) {
+            Path directory = repository.root().resolve(module);
+            assertThat(architecture).contains("| `" + module + "` |");
+            assertThat(directory.resolveSibling("README.md"))
+                    .content()
+                    .contains("| `" + directory.getFileName() + "` |");
+        }
+    }
+
+    @Test
+    void everyPackageSaysWhatItContains() {
+        var packages =
+                Repository.MODULES.stream()
+                        .flatMap(module ->
+                                repository.files(module + "/src/main/java", ".java").stream())
+                        .map(source -> source.resolveSibling("package-info.java"))
+                        .distinct();
+
+        assertThat(packages)
+                .isNotEmpty()
+                .allSatisfy(file -> assertThat(file).content().startsWith("/// "));
     }
 
     @Test
@@ -211,18 +230,16 @@ class DocumentationTest {
 
     private List<Path> pages() {
         return Stream.concat(
-                        Stream.of(repository.root().resolve("README.md")),
+                        Stream.concat(Stream.of("."), TOP_LEVEL.stream().sorted())
+                                .map(folder ->
+                                        repository
+                                                .root()
+                                                .resolve(folder + "/README.md")
+                                                .normalize())
+                                .filter(page ->
+                                        Files.exists(page) && !page.endsWith("docs/README.md")),
                         repository.files("docs", ".md").stream())
                 .toList();
-    }
-
-    /// Returns the main packages, except the root package.
-    private Set<String> packages() {
-        return Repository.MODULES.stream()
-                .flatMap(module -> repository.files(module + "/src/main/java", ".java").stream())
-                .map(this::packageOf)
-                .filter(name -> !name.equals("dev.quorate"))
-                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     private String packageOf(Path source) {
