@@ -723,8 +723,10 @@
                     <configuration>
                         <failOnWarning>true</failOnWarning>
                         <ignoreUnusedRuntime>true</ignoreUnusedRuntime>
-                        <!-- Every module inherits these. -->
                         <ignoredUnusedDeclaredDependencies>
+                            <!-- No code refers to a plug-in. -->
+                            <dependency>dev.quorate:quorate-backup-s3</dependency>
+                            <!-- Every module inherits these. -->
                             <dependency>org.jspecify</dependency>
                             <dependency>org.junit.jupiter</dependency>
                             <dependency>org.assertj</dependency>

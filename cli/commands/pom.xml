@@ -127,10 +127,6 @@
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-dependency-plugin</artifactId>
                 <configuration>
-                    <!-- The tests find this plug-in at run time. -->
-                    <ignoredUnusedDeclaredDependencies combine.children="append">
-                        <dependency>dev.quorate:quorate-backup-s3</dependency>
-                    </ignoredUnusedDeclaredDependencies>
                     <!-- The compiler needs it for the supertypes of jackson-databind. -->
                     <ignoredNonTestScopedDependencies combine.children="append">
                         <dependency>tools.jackson.core:jackson-core</dependency>

@@ -81,6 +81,12 @@
             <type>test-jar</type>
             <scope>test</scope>
         </dependency>
+        <!-- Some tests use S3 addresses. -->
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-backup-s3</artifactId>
+            <scope>test</scope>
+        </dependency>
 
         <dependency>
             <groupId>io.grpc</groupId>

@@ -414,7 +414,6 @@
                 <configuration>
                     <!-- The tests start these, or find them at run time. -->
                     <ignoredUnusedDeclaredDependencies combine.children="append">
-                        <dependency>dev.quorate:quorate-backup-s3</dependency>
                         <dependency>dev.quorate:quorate-cli-dist</dependency>
                         <dependency>com.code-intelligence:jazzer</dependency>
                     </ignoredUnusedDeclaredDependencies>
@@ -435,27 +434,29 @@
             <build>
                 <plugins>
                     <plugin>
-                        <groupId>org.codehaus.mojo</groupId>
-                        <artifactId>exec-maven-plugin</artifactId>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-antrun-plugin</artifactId>
                         <executions>
                             <execution>
                                 <id>list</id>
                                 <phase>package</phase>
                                 <goals>
-                                    <goal>exec</goal>
+                                    <goal>run</goal>
                                 </goals>
                                 <configuration>
-                                    <executable>${java.home}/bin/java</executable>
-                                    <classpathScope>test</classpathScope>
-                                    <arguments>
-                                        <argument>-XX:TieredStopAtLevel=1</argument>
-                                        <argument>-classpath</argument>
-                                        <classpath/>
-                                        <argument>dev.quorate.tests.support.TierClasses</argument>
-                                        <argument>${tests.list}</argument>
-                                        <argument>${tests.unit.tags}</argument>
-                                        <argument>${tests.integration.tags}</argument>
-                                    </arguments>
+                                    <skip>false</skip>
+                                    <target>
+                                        <java classname="dev.quorate.tests.support.TierClasses" fork="true" failonerror="true">
+                                            <classpath>
+                                                <path refid="maven.test.classpath"/>
+                                                <dirset dir="${project.basedir}/../.." includes="*/*/target/test-classes"/>
+                                            </classpath>
+                                            <jvmarg value="-XX:TieredStopAtLevel=1"/>
+                                            <arg value="${tests.list}"/>
+                                            <arg value="${tests.unit.tags}"/>
+                                            <arg value="${tests.integration.tags}"/>
+                                        </java>
+                                    </target>
                                 </configuration>
                             </execution>
                         </executions>

@@ -182,6 +182,7 @@ class ArchitectureTest {
                         "ManagerRecovery.result",
                         "RancherDiscovery.configured",
                         "RepositorySummary.of",
+                        "SigningKeyRotation.result",
                         "Verification.of",
                         "WindowInfo.of",
                         // These choose among the sources of a setting, each of which may lack it.

@@ -2,7 +2,6 @@ package dev.quorate.tests.support;
 
 import dev.quorate.Checkout;
 
-import org.junit.platform.engine.discovery.ClassNameFilter;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.engine.support.descriptor.ClassSource;
 import org.junit.platform.launcher.TagFilter;
@@ -12,14 +11,10 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
 import java.io.IOException;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
@@ -31,42 +26,36 @@ public final class TierClasses {
     /// @param arguments the file to write, and the tag expressions for unit and for integration
     ///   tests
     public static void main(String[] arguments) throws IOException {
-        Files.write(Path.of(arguments[0]), find(arguments[1], arguments[2]));
+        var classes = new TreeSet<String>();
+        classes.addAll(withTags(namesEndingIn("Test"), arguments[1]));
+        classes.addAll(withTags(namesEndingIn("IT"), arguments[2]));
+        Files.write(Path.of(arguments[0]), classes);
     }
 
-    /// Returns the sorted names of the compiled classes that have a test with matching tags.
-    static Set<String> find(String unitTags, String integrationTags) throws IOException {
-        var directories = new HashSet<Path>();
-        var urls = new ArrayList<URL>();
-        for (String module :
-                Stream.concat(Checkout.modules().stream(), Stream.of("src/test")).toList()) {
-            Path directory = Checkout.file(module + "/target/test-classes");
-            if (Files.isDirectory(directory)) {
-                directories.add(directory);
-                urls.add(directory.toUri().toURL());
+    private static List<String> namesEndingIn(String suffix) throws IOException {
+        var directories = new ArrayList<>(List.of(Checkout.file("src/test/java")));
+        Checkout.modules()
+                .forEach(module -> directories.add(Checkout.file(module + "/src/test/java")));
+        directories.removeIf(Files::notExists);
+
+        var names = new ArrayList<String>();
+        for (Path directory : directories) {
+            try (Stream<Path> files = Files.walk(directory)) {
+                files.map(file -> directory.relativize(file).toString())
+                        .filter(file -> file.endsWith(suffix + ".java"))
+                        .forEach(file -> names.add(file.replace(".java", "").replace('/', '.')));
             }
         }
-
-        Thread thread = Thread.currentThread();
-        ClassLoader own = thread.getContextClassLoader();
-        try (var loader = new URLClassLoader(urls.toArray(URL[]::new), own)) {
-            thread.setContextClassLoader(loader);
-            var classes = new TreeSet<String>();
-            classes.addAll(discover(directories, ".*Test", unitTags));
-            classes.addAll(discover(directories, ".*IT", integrationTags));
-            return classes;
-        } finally {
-            thread.setContextClassLoader(own);
-        }
+        return names;
     }
 
-    private static List<String> discover(Set<Path> directories, String names, String tags) {
+    /// Returns the classes that have a test with matching tags. It fails for a class that cannot be
+    /// loaded, which a scan of the class path would silently omit.
+    static List<String> withTags(List<String> names, String tags) {
         var request =
                 LauncherDiscoveryRequestBuilder.request()
-                        .selectors(DiscoverySelectors.selectClasspathRoots(directories))
-                        .filters(
-                                ClassNameFilter.includeClassNamePatterns(names),
-                                TagFilter.includeTags(tags))
+                        .selectors(names.stream().map(DiscoverySelectors::selectClass).toList())
+                        .filters(TagFilter.includeTags(tags))
                         .build();
         TestPlan plan = LauncherFactory.create().discover(request);
         var classes = new ArrayList<String>();

@@ -1,5 +1,7 @@
 package dev.quorate.backup.repository;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreProvider;
 import dev.quorate.backup.store.StoreSettings;
@@ -29,6 +31,8 @@ public final class Stores {
     }
 
     /// Returns the provider for the kind of an address.
+    ///
+    /// @throws dev.quorate.OperatorException if this build lacks its plug-in
     public static StoreProvider provider(StoreAddress address) {
         if (DIRECTORY.addressType().isInstance(address)) {
             return DIRECTORY;
@@ -38,7 +42,10 @@ public final class Stores {
                 return provider;
             }
         }
-        throw new IllegalStateException("no provider is registered for " + address);
+        throw ErrorCode.NOT_APPLICABLE.error(
+                "cannot use the store %s: this build of Quorate does not include that kind of store"
+                        .formatted(address),
+                Remedy.check("install a release of Quorate, or build it with all of its modules"));
     }
 
     /// Opens a store without contacting it. A directory that does not exist fails on first use,

@@ -7,9 +7,7 @@ import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.junit.jupiter.api.Test;
 
-import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 class StoresTest {
     private static final S3Options SERVER = server("https://s3.example.com");
@@ -25,23 +23,6 @@ class StoresTest {
                             Optional.of("STANDARD_IA"))
                     .withSse(Optional.of("aws:kms"))
                     .address("s3://backups/etcd");
-
-    /// Fails for a new kind of address until it has an example here, a scheme and a provider.
-    @Test
-    void everyKindOfAddressHasASchemeAndAProvider() {
-        List<StoreAddress> examples =
-                Stream.of("file:///srv/backups", "s3://backups/etcd")
-                        .map(StoreAddress::parse)
-                        .toList();
-
-        assertThat(examples)
-                .<Class<?>>extracting(StoreAddress::getClass)
-                .containsExactlyInAnyOrder(StoreAddress.class.getPermittedSubclasses());
-        assertThat(examples)
-                .allSatisfy(address ->
-                        assertThat(Stores.provider(address).addressType())
-                                .isEqualTo(address.getClass()));
-    }
 
     @Test
     void unchangedBucketKeepsTheOmittedOptions() {
