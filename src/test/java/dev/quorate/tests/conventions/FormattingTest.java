@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /// Checks that all sources are formatted with google-java-format (AOSP: 4 spaces, 100 columns).
 ///
@@ -95,6 +96,16 @@ class FormattingTest {
         } catch (IOException | FormatterException e) {
             throw new IllegalStateException("cannot format " + source, e);
         }
+    }
+
+    /// The formatter sorts a doc comment among the imports if no empty line precedes it.
+    @Test
+    void noCommentIsAmongTheImports() {
+        var misplaced = Pattern.compile("(?m)^import .*\\n//|^//.*\\n+import ");
+
+        assertThat(Repository.current().sources())
+                .filteredOn(source -> misplaced.matcher(Repository.read(source)).find())
+                .isEmpty();
     }
 
     @Test

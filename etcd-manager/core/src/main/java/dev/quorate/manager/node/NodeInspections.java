@@ -8,7 +8,6 @@ import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.MemberView.State;
-// node's log, so the daemon repeats it only when a member has changed or some time has passed.
 import dev.quorate.manager.observe.NodeView.Problem;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.spec.HostSpec;
@@ -22,6 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /// Inspects nodes, and remembers the results for the daemon. Each inspection adds lines to the
+/// node's log, so the daemon repeats it only when a member has changed or some time has passed.
 final class NodeInspections {
     private static final Duration HEALTHY_CLUSTER_AGE_MAX = Duration.ofMinutes(2);
     private static final Duration AGE_MAX = Duration.ofSeconds(15);

@@ -14,8 +14,6 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.node.NodeInspections.Inspection;
 import dev.quorate.manager.node.NodeRecords.Served;
-// view.
-// data it has, and [NodeRecords] says what it had before.
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.HostView;
@@ -42,8 +40,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /// Adds the nodes to what etcd's API shows of an adopted cluster, so that the planner can use the
+/// view.
 ///
 /// A node has no member record. Its settings say which member it should run, its log says whose
+/// data it has, and [NodeRecords] says what it had before.
 public final class NodeObserver {
     private static final Duration PROBE_DEADLINE = Duration.ofSeconds(1);
 

@@ -20,8 +20,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-// of the old one, so a repeated command is recognized by its node.
 /// Translates the member commands for an adopted cluster into intents. A new member keeps the name
+/// of the old one, so a repeated command is recognized by its node.
 ///
 /// @param view includes the nodes
 record AdoptedMemberRequests(AdoptedCluster cluster, ClusterView view) {
