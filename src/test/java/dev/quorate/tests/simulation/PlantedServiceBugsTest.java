@@ -67,8 +67,8 @@ class PlantedServiceBugsTest {
                             "seedsWithAHiddenQuorumPass"),
                     new Bug(
                             "recovery/InPlaceRun",
-                            "planner.requireReplaceable(work.request(), work.choice().from(), view,"
-                                    + " served);",
+                            "planner.safeguards().requireReplaceable(work.request(),"
+                                    + " work.choice().from(), view, served);",
                             "",
                             RecoverySourceScenariosTest.class,
                             "quorumThatReturnsWhileThePromptWaitsIsLeftAlone"),
@@ -109,7 +109,7 @@ class PlantedServiceBugsTest {
                             RecoveryScenariosTest.class,
                             "healthyClusterIsNeitherRecoveredNorUndone"),
                     new Bug(
-                            "recovery/InPlacePlanner",
+                            "recovery/Resumption",
                             "case RESUME -> true",
                             "case RESUME -> false",
                             RecoveryScenariosTest.class,

@@ -4,6 +4,7 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.cluster.Timeouts;
 import dev.quorate.app.recovery.InPlacePlanner;
 import dev.quorate.app.recovery.InPlaceService;
+import dev.quorate.app.recovery.ReplacementOptions;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.cli.command.SourceClusterOption;
 import dev.quorate.cli.command.Terminal;
@@ -69,7 +70,7 @@ class InPlaceOptions {
                         .filter(name -> otherRepository || !name.equals(cluster.name()));
         return service.open(
                 cluster,
-                new InPlacePlanner.Options(
+                new ReplacementOptions(
                         fromCluster,
                         address,
                         identity.identities(),

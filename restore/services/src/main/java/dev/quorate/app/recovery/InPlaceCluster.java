@@ -11,9 +11,10 @@ import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.app.cluster.RolloutService;
-import dev.quorate.app.recovery.InPlacePlanner.Options;
+import dev.quorate.app.restore.RestoreService;
 import dev.quorate.manager.apply.CertificateValidity;
 import dev.quorate.manager.claim.ClaimState;
+import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.control.ManagedCluster;
@@ -32,6 +33,8 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.restore.RestorePlan;
+import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
 import dev.quorate.restore.kubeadm.KubeadmNode;
 import dev.quorate.restore.node.Nodes;
@@ -55,7 +58,7 @@ import java.util.stream.Collectors;
 /// @param view the observation from which the command plans
 record InPlaceCluster(
         Cluster handle,
-        Options options,
+        ReplacementOptions options,
         ProgressListener progress,
         InPlaceDriver driver,
         Optional<Nodes> nodes,
@@ -347,5 +350,24 @@ record InPlaceCluster(
             notes.add("These fields of the spec change: %s.".formatted(String.join(", ", changes)));
         }
         return notes;
+    }
+
+    /// Returns the last replacement, which must exist.
+    ClusterRecord.InPlace lastReplacement() {
+        return record.inPlace().orElseThrow();
+    }
+
+    SnapshotRebuilder rebuilder(RestoreService.Plan source) throws IOException {
+        RestorePlan plan = source.restore();
+        return new SnapshotRebuilder(
+                source.sources().source(plan.point().target()), plan, handle.clock());
+    }
+
+    /// Returns the loss of encryption for another cluster's data, if there is one.
+    List<SpecDiff.Change> exposure(RestoreService.Plan source) throws IOException {
+        if (options.fromCluster().isEmpty()) {
+            return List.of();
+        }
+        return source.exposureTo(new SettingsGate(handle.state()).recipients(spec));
     }
 }

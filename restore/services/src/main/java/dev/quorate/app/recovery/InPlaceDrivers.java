@@ -9,7 +9,6 @@ import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.app.cluster.IncompleteLifecycle;
 import dev.quorate.app.cluster.SpecLoader;
-import dev.quorate.app.recovery.InPlacePlanner.Options;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.HistoryLedger;
@@ -80,19 +79,23 @@ public final class InPlaceDrivers {
             ClusterView view) {}
 
     /// Waits until no other command is changing the cluster, and updates its record from the hosts.
-    InPlaceCluster open(Cluster cluster, Options options, ProgressListener progress)
+    InPlaceCluster open(Cluster cluster, ReplacementOptions options, ProgressListener progress)
             throws IOException, InterruptedException {
         return connect(cluster, options, progress, /* readData= */ true);
     }
 
     /// Like [#open], but leaves the members' data unread, because that may take Jobs.
-    InPlaceCluster openForPreflight(Cluster cluster, Options options, ProgressListener progress)
+    InPlaceCluster openForPreflight(
+            Cluster cluster, ReplacementOptions options, ProgressListener progress)
             throws IOException, InterruptedException {
         return connect(cluster, options, progress, /* readData= */ false);
     }
 
     private InPlaceCluster connect(
-            Cluster cluster, Options options, ProgressListener progress, boolean readData)
+            Cluster cluster,
+            ReplacementOptions options,
+            ProgressListener progress,
+            boolean readData)
             throws IOException, InterruptedException {
         cluster.managerState().sharing().requireStoppable(cluster.spec());
         ClusterRecord found = cluster.record();
@@ -149,7 +152,8 @@ public final class InPlaceDrivers {
         }
     }
 
-    private Chosen ofOwner(AdoptedCluster cluster, Options options, ProgressListener progress)
+    private Chosen ofOwner(
+            AdoptedCluster cluster, ReplacementOptions options, ProgressListener progress)
             throws IOException, InterruptedException {
         if (options.specFile().isPresent()) {
             throw cluster.notManaged();
@@ -161,7 +165,8 @@ public final class InPlaceDrivers {
         return nodes(cluster, spec, options, progress);
     }
 
-    private Chosen members(ManagedCluster cluster, Options options, ProgressListener progress)
+    private Chosen members(
+            ManagedCluster cluster, ReplacementOptions options, ProgressListener progress)
             throws IOException, InterruptedException {
         ClusterView view = InPlaceCluster.observe(cluster, false);
         var relocation = new Relocation(specs, cluster, view, progress);
@@ -175,7 +180,10 @@ public final class InPlaceDrivers {
     }
 
     private Chosen statefulSet(
-            AdoptedCluster cluster, AdoptedSpec spec, Options options, ProgressListener progress)
+            AdoptedCluster cluster,
+            AdoptedSpec spec,
+            ReplacementOptions options,
+            ProgressListener progress)
             throws IOException, InterruptedException {
         ClusterView view = InPlaceCluster.observe(cluster, false);
         var api =
@@ -200,8 +208,8 @@ public final class InPlaceDrivers {
 
     /// Returns the version that a member reports even without quorum, or else that of the newest
     /// backup.
-    private Optional<EtcdVersion> lastVersion(ClusterView view, Cluster cluster, Options options)
-            throws IOException {
+    private Optional<EtcdVersion> lastVersion(
+            ClusterView view, Cluster cluster, ReplacementOptions options) throws IOException {
         Optional<EtcdVersion> reported =
                 view.answers().stream()
                         .flatMap(status -> EtcdVersion.reported(status.version()).stream())
@@ -209,7 +217,7 @@ public final class InPlaceDrivers {
         return reported.isPresent() ? reported : backedUpVersion(cluster, options);
     }
 
-    private Optional<EtcdVersion> backedUpVersion(Cluster cluster, Options options)
+    private Optional<EtcdVersion> backedUpVersion(Cluster cluster, ReplacementOptions options)
             throws IOException {
         try (var scope = options.openBackups(repositories, cluster.name())) {
             return scope.repository()
@@ -220,7 +228,10 @@ public final class InPlaceDrivers {
     }
 
     private Chosen nodes(
-            AdoptedCluster cluster, AdoptedSpec spec, Options options, ProgressListener progress)
+            AdoptedCluster cluster,
+            AdoptedSpec spec,
+            ReplacementOptions options,
+            ProgressListener progress)
             throws IOException, InterruptedException {
         ControlPlaneRebuild.Catalog catalog =
                 () -> {
@@ -250,7 +261,8 @@ public final class InPlaceDrivers {
                 driver, Optional.of(nodes), spec, renewing, !QuorumStarter.hasQuorum(view), view);
     }
 
-    private static ManagedDriver.Options targetOptions(Options options, ProgressListener progress) {
+    private static ManagedDriver.Options targetOptions(
+            ReplacementOptions options, ProgressListener progress) {
         return new ManagedDriver.Options(
                 options.command(),
                 options.caller().user(),
@@ -283,7 +295,8 @@ public final class InPlaceDrivers {
 
     /// Returns the replacements that have begun a lineage in the store. The hosts may have lost
     /// every trace of them.
-    private Set<Incarnation> backedUp(Cluster cluster, Options options) throws IOException {
+    private Set<Incarnation> backedUp(Cluster cluster, ReplacementOptions options)
+            throws IOException {
         var created = cluster.record().createdAt();
         try (var scope = repositories.openForReading(cluster.name(), options.storeChoice())) {
             return scope.repository().lineages(scope.requireTrust()).manifests().stream()

@@ -40,4 +40,4 @@ public record InPlacePlan(
         Optional<RestorePreview.Reachable> restore,
         Optional<RestorePreview.Estimate> estimate,
         @JsonIgnore Duration planning,
-        @JsonIgnore Optional<InPlacePlanner.Work> work) {}
+        @JsonIgnore Optional<ReplacementWork> work) {}

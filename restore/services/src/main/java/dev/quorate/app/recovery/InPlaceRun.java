@@ -12,7 +12,6 @@ import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.inventory.InventoryService;
-import dev.quorate.app.recovery.InPlacePlanner.Work;
 import dev.quorate.app.rescue.SurvivorCopy;
 import dev.quorate.app.restore.PhaseTimes;
 import dev.quorate.backup.capture.SnapshotBackup.Installed;
@@ -161,7 +160,7 @@ public final class InPlaceRun {
         if (cluster.options().specFile().isPresent()) {
             found.addAll(new SettingsGate(handle.state()).weakenings(cluster.spec()));
         }
-        found.addAll(planner.exposure(plan.work().get().source()));
+        found.addAll(cluster.exposure(plan.work().get().source()));
         return SpecDiff.oncePerField(found);
     }
 
@@ -183,8 +182,8 @@ public final class InPlaceRun {
             try {
                 Optional<InPlaceResult.Recovered> recovered = Optional.empty();
                 if (confirmed.work().isPresent()) {
-                    InPlacePlanner.Work work = confirmed.work().get();
-                    planner.requireNoNewFault(work);
+                    ReplacementWork work = confirmed.work().get();
+                    planner.safeguards().requireNoNewFault(work, planner.view());
                     recovered = begin(replacement, source, confirmed).recovered();
                 }
                 return complete(
@@ -201,9 +200,10 @@ public final class InPlaceRun {
     }
 
     /// Runs the steps up to the point of no return, and returns what is installed.
-    private Work begin(DataReplacement replacement, ScratchSnapshot source, InPlacePlan plan)
+    private ReplacementWork begin(
+            DataReplacement replacement, ScratchSnapshot source, InPlacePlan plan)
             throws IOException, InterruptedException {
-        Work confirmed = plan.work().orElseThrow();
+        ReplacementWork confirmed = plan.work().orElseThrow();
         var comparison = new LiveComparison(cluster, plan, newestArchived());
         if (DataReplacementPlanner.sourceMayChange(cluster.record(), confirmed.request())) {
             archived = comparison.during(() -> {}, 0);
@@ -228,7 +228,8 @@ public final class InPlaceRun {
         return confirmed;
     }
 
-    private Work stopAndChoose(DataReplacement replacement, ScratchSnapshot source, Work confirmed)
+    private ReplacementWork stopAndChoose(
+            DataReplacement replacement, ScratchSnapshot source, ReplacementWork confirmed)
             throws IOException, InterruptedException {
         confirmed.choice().holdSelected(survivorCopy);
         DataReplacement.Saver beforeStop =
@@ -238,7 +239,7 @@ public final class InPlaceRun {
                         confirmed.order(), planner::observeAgain, beforeStop, handle.clock());
         time.end(Part.START);
 
-        Work chosen = planner.compareSourcesAgain(confirmed, stopped);
+        ReplacementWork chosen = planner.compareSourcesAgain(confirmed, stopped);
         requireNoLess(chosen, confirmed);
         survivorCopy.close();
         announceChange(chosen, confirmed);
@@ -256,7 +257,7 @@ public final class InPlaceRun {
     /// Fails if the newly chosen source is worse than the confirmed one, or needs another etcd
     /// version. The second comparison may restore more than the operator has confirmed, but never
     /// less.
-    private void requireNoLess(Work chosen, Work confirmed) {
+    private void requireNoLess(ReplacementWork chosen, ReplacementWork confirmed) {
         List<String> unreadable = chosen.choice().unreadableSince(confirmed.choice());
         String problem;
         if (!unreadable.isEmpty() && !chosen.hasEveryWrite()) {
@@ -277,7 +278,7 @@ public final class InPlaceRun {
                 Remedy.repeat());
     }
 
-    private void announceChange(Work chosen, Work confirmed) {
+    private void announceChange(ReplacementWork chosen, ReplacementWork confirmed) {
         long added = chosen.order().revision() - confirmed.order().revision();
         if (added > 0) {
             progress.note(
@@ -294,10 +295,10 @@ public final class InPlaceRun {
     /// @param served false if the record's incarnation has no state of its own
     /// @return the ID of the backup that has the current state
     private Optional<String> beforeSuperseding(
-            Work work, HeldLock lock, ClusterView view, boolean served)
+            ReplacementWork work, HeldLock lock, ClusterView view, boolean served)
             throws IOException, InterruptedException {
         time.end(Part.INSTALL);
-        planner.requireReplaceable(work.request(), work.choice().from(), view, served);
+        planner.safeguards().requireReplaceable(work.request(), work.choice().from(), view, served);
         Optional<String> saved = Optional.empty();
         if (served && QuorumStarter.hasQuorum(view)) {
             saved = saveCurrentState(view).map(BackupId::toString);
@@ -333,12 +334,12 @@ public final class InPlaceRun {
     }
 
     private EtcdBinaries binariesFor(InPlacePlan plan) throws IOException, InterruptedException {
-        EtcdVersion version = plan.work().map(Work::version).orElse(cluster.version());
+        EtcdVersion version = plan.work().map(ReplacementWork::version).orElse(cluster.version());
         return binaries.of(handle, version, progress);
     }
 
     private HeldLock takeOperationLock() throws IOException {
-        InPlacePlanner.Options options = cluster.options();
+        ReplacementOptions options = cluster.options();
         return handle.lock(
                 Role.OPERATION,
                 options.command(),
@@ -352,23 +353,24 @@ public final class InPlaceRun {
         }
     }
 
-    private void buildSnapshot(ScratchSnapshot source, Work work)
+    private void buildSnapshot(ScratchSnapshot source, ReplacementWork work)
             throws IOException, InterruptedException {
 
         try (var transfer = progress.transfer()) {
             time.assign(
                     Part.FETCH,
                     source.build(
-                            planner.rebuilder(work.source()),
+                            cluster.rebuilder(work.source()),
                             cluster.spec(),
                             work.members(),
                             transfer));
         }
-        planner.requireLogin(source);
+        planner.safeguards().requireLogin(source);
         time.end(Part.REBUILD);
     }
 
-    private void storeNewSpec(Work work, HeldLock lock) throws IOException, InterruptedException {
+    private void storeNewSpec(ReplacementWork work, HeldLock lock)
+            throws IOException, InterruptedException {
         if (!(handle instanceof ManagedCluster managed
                 && cluster.spec() instanceof ManagedSpec spec)) {
             return;
@@ -600,7 +602,7 @@ public final class InPlaceRun {
 
     private BackupId backUp(BackupService backups, Installed installed)
             throws IOException, InterruptedException {
-        InPlacePlanner.Options options = cluster.options();
+        ReplacementOptions options = cluster.options();
         return backups.create(options.caller(), options.timeouts().operation(), progress, installed)
                 .backup()
                 .source()
@@ -608,7 +610,7 @@ public final class InPlaceRun {
     }
 
     private BackupId backUp(BackupService backups) throws IOException, InterruptedException {
-        InPlacePlanner.Options options = cluster.options();
+        ReplacementOptions options = cluster.options();
         return backups.create(options.caller(), options.timeouts().operation(), progress)
                 .backup()
                 .source()

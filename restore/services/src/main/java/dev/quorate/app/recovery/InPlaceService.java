@@ -13,7 +13,6 @@ import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.cluster.Timeouts;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.inventory.InventoryService;
-import dev.quorate.app.recovery.InPlacePlanner.Options;
 import dev.quorate.app.restore.RestorePreflight;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.manager.apply.MemberPreflight;
@@ -78,7 +77,8 @@ public final class InPlaceService {
     }
 
     /// Waits until no other command is changing the cluster, and inspects it.
-    public InPlacePlanner open(Cluster cluster, Options options, ProgressListener progress)
+    public InPlacePlanner open(
+            Cluster cluster, ReplacementOptions options, ProgressListener progress)
             throws IOException, InterruptedException {
         ClusterRegistry registry = clusters.registry();
         InPlaceCluster opened;
@@ -108,7 +108,7 @@ public final class InPlaceService {
         Cluster cluster = preflight.cluster();
         String command = "restore run -c %s --latest --in-place".formatted(cluster.name());
         var options =
-                new Options(
+                new ReplacementOptions(
                         Optional.empty(),
                         Optional.empty(),
                         AgeIdentities.NONE,

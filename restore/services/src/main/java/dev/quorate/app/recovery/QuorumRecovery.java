@@ -122,7 +122,7 @@ public final class QuorumRecovery {
 
     /// Returns a result only if members were started, and the cluster has quorum again.
     private Optional<ChangeResult> startIntactMembers() throws IOException, InterruptedException {
-        InPlacePlanner.Options options = planner.cluster().options();
+        ReplacementOptions options = planner.cluster().options();
         return starter.start(
                 planner.view(), planner::observeAgain, options.caller(), options.timeouts());
     }

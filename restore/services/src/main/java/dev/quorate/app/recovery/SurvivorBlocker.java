@@ -54,7 +54,7 @@ record SurvivorBlocker(InPlacePlanner planner, StatefulSetPods pods, Wanted from
                 selected = selectAgain(selected);
             }
         }
-        InPlacePlanner.Options options = cluster.options();
+        ReplacementOptions options = cluster.options();
         try (var _ =
                         cluster.handle()
                                 .lock(

@@ -85,6 +85,10 @@ public final class RestoreService {
     ///
     /// @param resumed whether an interrupted restore has already run steps with this spec
     public record Plan(RestorePreview.Reachable preview, RestoreFacts sources, boolean resumed) {
+        public RestorePlan restore() {
+            return preview.inputs().plan();
+        }
+
         /// Returns the weakening if this data is encrypted, and its new cluster's backups are not.
         ///
         /// @param recipients those of the new cluster's backups
