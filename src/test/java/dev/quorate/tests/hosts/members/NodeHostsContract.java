@@ -29,6 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Optional;
+import java.util.Set;
 
 /// The behavior that the planner relies on, for every [NodeHosts].
 public abstract class NodeHostsContract {
@@ -43,7 +44,7 @@ public abstract class NodeHostsContract {
     protected abstract void tryToStart(String host) throws Exception;
 
     private interface Calls {
-        void on(NodeHosts nodes, HostSpec host) throws Exception;
+        void on(NodeHosts nodes, NodeHosts.Inspector inspector, HostSpec host) throws Exception;
     }
 
     /// Makes calls for the first host, as a new process would.
@@ -65,7 +66,9 @@ public abstract class NodeHostsContract {
                             .nodes()
                             .connect(manager, access)) {
                 ClusterView api = cluster.observe(Cluster.PROBE_TIMEOUT);
-                calls.on(nodes, nodes.hosts(access, api, Observer.Purpose.CHANGE).getFirst());
+                NodeHosts.Survey survey =
+                        nodes.survey(access, api, Observer.Purpose.CHANGE, Set.of());
+                calls.on(nodes, survey.inspector(), survey.hosts().getFirst());
             }
         }
     }
@@ -80,8 +83,8 @@ public abstract class NodeHostsContract {
     void changesDataOnlyWhileBlockedAndStartsOnlyWithALog() throws Exception {
         start();
 
-        inNewProcess((nodes, host) -> {
-            NodeFacts facts = nodes.inspect(host);
+        inNewProcess((nodes, inspector, host) -> {
+            NodeFacts facts = inspector.inspect(host);
             assertThat(facts.service().activity()).isEqualTo(Activity.RUNNING);
             assertThat(facts.service().processAge()).isPresent();
             assertThat(nodes.log(host, 5)).hasSize(5);
@@ -91,8 +94,8 @@ public abstract class NodeHostsContract {
             nodes.stop(host);
             tryToStart(host.name());
         });
-        inNewProcess((nodes, host) -> {
-            NodeFacts facts = nodes.inspect(host);
+        inNewProcess((nodes, inspector, host) -> {
+            NodeFacts facts = inspector.inspect(host);
             assertThat(facts.service().activity()).isEqualTo(Activity.BLOCKED);
             assertThat(facts.service().processAge()).isEmpty();
             assertThat(facts.storage().data()).isEqualTo(HostView.Data.PRESENT);
@@ -103,21 +106,21 @@ public abstract class NodeHostsContract {
             assertThat(quorate.run("member", "list", "-c", "prod", "-o", "json").out())
                     .contains(facts.log().writer().get().member().toString());
         });
-        inNewProcess((nodes, host) -> {
+        inNewProcess((nodes, _, host) -> {
             nodes.stop(host);
             assertThat(nodes.quarantine(host, "test").orElseThrow())
                     .containsPattern("quarantine-.*-test");
             assertThat(nodes.quarantine(host, "test")).isEmpty();
             assertRefused(() -> nodes.start(host), "has no log");
         });
-        inNewProcess((nodes, host) -> {
-            assertThat(nodes.inspect(host).service().activity()).isEqualTo(Activity.BLOCKED);
-            assertThat(nodes.inspect(host).storage().data()).isEqualTo(HostView.Data.NONE);
+        inNewProcess((nodes, inspector, host) -> {
+            assertThat(inspector.inspect(host).service().activity()).isEqualTo(Activity.BLOCKED);
+            assertThat(inspector.inspect(host).storage().data()).isEqualTo(HostView.Data.NONE);
             nodes.writeLogHeader(host, HEADER);
-            HostFacts.Writer writer = nodes.inspect(host).log().writer().orElseThrow();
+            HostFacts.Writer writer = inspector.inspect(host).log().writer().orElseThrow();
             assertThat(new LogHeader(writer.member(), writer.clusterId())).isEqualTo(HEADER);
         });
-        inNewProcess((_, host) ->
+        inNewProcess((_, _, host) ->
                 quorate.succeed("member", "replace", host.name(), "-c", "prod", "--yes"));
 
         assertThat(quorate.run("cluster", "status", "-c", "prod").out()).contains("3/3 healthy");

@@ -10,6 +10,7 @@ import dev.quorate.manager.host.ssh.AdoptedNode;
 import dev.quorate.manager.node.NodeAccess;
 import dev.quorate.manager.node.NodeHosts;
 import dev.quorate.manager.node.NodeObserver;
+import dev.quorate.manager.node.UpcomingStops;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.observe.Observer;
@@ -130,11 +131,19 @@ public final class AdoptedCluster extends Cluster {
     private NodeAccess connect(AdoptedAccess access) {
         NodeHosts connected = connector().nodes().connect(hostOwner(), access);
         DataDiagnosis diagnosis = diagnosisOf(connected);
+        var stops = new UpcomingStops();
         return new NodeAccess(
                 connected,
                 diagnosis,
                 new NodeObserver(
-                        state(), etcd(), connected, diagnosis, connector().fanOut(), clock()));
+                        state(),
+                        etcd(),
+                        connected,
+                        stops,
+                        diagnosis,
+                        connector().fanOut(),
+                        clock()),
+                stops);
     }
 
     @Override

@@ -122,7 +122,7 @@ public final class AdoptedContext extends ClusterContext {
 
     ClusterView observeFor(Intent intent) throws IOException, InterruptedException {
         if (access.statefulSet().isPresent()) {
-            stoppedBy(intent).forEach(cluster.nodes().hosts()::expectStop);
+            cluster.nodes().stops().expect(stoppedBy(intent));
         }
         ClusterView view = observe();
         return intent.concernsHosts() ? addNodes(view, Observer.Purpose.CHANGE) : view;
@@ -180,7 +180,7 @@ public final class AdoptedContext extends ClusterContext {
     }
 
     private StepRunner executor(AdoptedSpec spec, boolean abandons) {
-        return new NodeExecutor(spec, etcd(), () -> cluster.nodes().hosts(), abandons);
+        return new NodeExecutor(spec, etcd(), cluster::nodes, abandons);
     }
 
     @Override

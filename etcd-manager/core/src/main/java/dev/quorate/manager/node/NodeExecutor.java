@@ -19,7 +19,8 @@ import java.util.function.Supplier;
 ///
 /// @param nodes not used by the steps that need only etcd's API
 /// @param abandons whether a pod on an unreachable node counts as stopped
-public record NodeExecutor(ClusterSpec spec, Etcd etcd, Supplier<NodeHosts> nodes, boolean abandons)
+public record NodeExecutor(
+        ClusterSpec spec, Etcd etcd, Supplier<NodeAccess> nodes, boolean abandons)
         implements StepRunner {
     @Override
     public StepOutcome execute(PlanStep step, ClusterView seen, StepExecutor.LockCheck permission)
@@ -27,11 +28,10 @@ public record NodeExecutor(ClusterSpec spec, Etcd etcd, Supplier<NodeHosts> node
         var evidence = new HashMap<String, String>();
         permission.check();
         switch (step) {
-            case PlanStep.StopMember stop when abandons ->
-                    nodes.get().stopOrAbandon(host(stop.host(), seen));
-            case PlanStep.StopMember stop -> nodes.get().stop(host(stop.host(), seen));
+            case PlanStep.StopMember stop -> stop(host(stop.host(), seen));
             case PlanStep.QuarantineData quarantine ->
                     nodes.get()
+                            .hosts()
                             .quarantine(host(quarantine.host(), seen), quarantine.reason())
                             .ifPresent(directory -> evidence.put("quarantine", directory));
             case PlanStep.PrepareHost prepare -> {
@@ -39,9 +39,9 @@ public record NodeExecutor(ClusterSpec spec, Etcd etcd, Supplier<NodeHosts> node
                         new LogHeader(
                                 prepare.id().orElseThrow(),
                                 seen.membership().orElseThrow().clusterId());
-                nodes.get().writeLogHeader(host(prepare.host(), seen), header);
+                nodes.get().hosts().writeLogHeader(host(prepare.host(), seen), header);
             }
-            case PlanStep.StartMember start -> nodes.get().start(host(start.host(), seen));
+            case PlanStep.StartMember start -> nodes.get().hosts().start(host(start.host(), seen));
             case PlanStep.AddLearner _,
                     PlanStep.PromoteLearner _,
                     PlanStep.RemoveMember _,
@@ -61,5 +61,15 @@ public record NodeExecutor(ClusterSpec spec, Etcd etcd, Supplier<NodeHosts> node
 
     private static HostSpec host(String name, ClusterView seen) {
         return seen.host(name).orElseThrow().spec();
+    }
+
+    private void stop(HostSpec host) throws IOException, InterruptedException {
+        NodeAccess access = nodes.get();
+        access.stops().begin(host.name());
+        if (abandons) {
+            access.hosts().stopOrAbandon(host);
+        } else {
+            access.hosts().stop(host);
+        }
     }
 }

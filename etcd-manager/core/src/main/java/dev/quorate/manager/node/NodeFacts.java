@@ -113,4 +113,23 @@ public record NodeFacts(
     public DataFiles examinableFiles() {
         return service.mayBeDown() ? storage.files() : DataFiles.NONE;
     }
+
+    /// Returns the facts of a pod, which records no fencing token and runs no kubeadm.
+    public static NodeFacts ofPod(
+            NodeView.PodView pod,
+            Settings settings,
+            Service service,
+            Storage storage,
+            Log log,
+            boolean changing) {
+        return new NodeFacts(
+                settings,
+                service,
+                storage,
+                log,
+                Optional.empty(),
+                changing,
+                false,
+                Optional.of(pod));
+    }
 }

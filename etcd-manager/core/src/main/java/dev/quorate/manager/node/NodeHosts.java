@@ -10,6 +10,7 @@ import dev.quorate.manager.spec.HostSpec;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /// Inspects and changes etcd on the nodes or pods of an adopted cluster. No call changes the
 /// content of a file of the owner, and each can be interrupted and repeated.
@@ -17,22 +18,24 @@ import java.util.Optional;
 /// Every method throws [dev.quorate.OperatorException] if the node is unreachable or refuses, or if
 /// Quorate does not fully understand its installation.
 public interface NodeHosts extends HostClaims.Tokens, DataDiagnosis.Source, AutoCloseable {
-    /// Begins an observation, and returns the hosts to inspect. Those of a StatefulSet are its
-    /// pods.
-    ///
-    /// @param api the cluster according to etcd's API, just observed
-    default List<HostSpec> hosts(AdoptedAccess access, ClusterView api, Observer.Purpose purpose)
-            throws IOException, InterruptedException {
-        return access.hosts();
+    /// The hosts of one observation, and the way to inspect each of them.
+    record Survey(List<HostSpec> hosts, Inspector inspector) {}
+
+    /// Reads the facts of one host.
+    interface Inspector {
+        /// Returns within seconds, even if the node's disk hangs. Only a change waits longer, for
+        /// the volume of a pod.
+        NodeFacts inspect(HostSpec host) throws IOException, InterruptedException;
     }
 
-    /// Says that a command will stop etcd on this host. Later inspections then read the volume of a
-    /// pod that still serves, so that an obstacle costs no member.
-    default void expectStop(String host) {}
-
-    /// Returns within seconds, even if the node's disk hangs. Only a change waits longer, for the
-    /// volume of a pod.
-    NodeFacts inspect(HostSpec host) throws IOException, InterruptedException;
+    /// Begins an observation. The hosts of a StatefulSet are its pods.
+    ///
+    /// @param api the cluster according to etcd's API, just observed
+    /// @param toStop the hosts on which a command has yet to stop etcd. The volume of such a pod is
+    ///   read while it still serves, so that an obstacle costs no member.
+    Survey survey(
+            AdoptedAccess access, ClusterView api, Observer.Purpose purpose, Set<String> toStop)
+            throws IOException, InterruptedException;
 
     /// Stops etcd, and keeps systemd or the kubelet from starting it, also after a reboot.
     void stop(HostSpec host) throws IOException, InterruptedException;

@@ -27,7 +27,6 @@ final class NodeInspections {
     private static final Duration AGE_MAX = Duration.ofSeconds(15);
     private static final Duration FAILING_MEMBER_AGE_MAX = Duration.ofSeconds(2);
 
-    private final NodeHosts nodes;
     private final MonotonicClock clock;
     private final Map<HostSpec, Inspection> last = new ConcurrentHashMap<>();
 
@@ -42,8 +41,7 @@ final class NodeInspections {
             Map<MemberId, State> members,
             long nanos) {}
 
-    NodeInspections(NodeHosts nodes, MonotonicClock clock) {
-        this.nodes = nodes;
+    NodeInspections(MonotonicClock clock) {
         this.clock = clock;
     }
 
@@ -51,7 +49,12 @@ final class NodeInspections {
         last.clear();
     }
 
-    Inspection of(HostSpec host, ClusterView api, NodeRecords records, Observer.Purpose purpose) {
+    Inspection of(
+            HostSpec host,
+            NodeHosts.Inspector inspector,
+            ClusterView api,
+            NodeRecords records,
+            Observer.Purpose purpose) {
         Map<MemberId, State> members =
                 api.members().stream()
                         .collect(Collectors.toMap(seen -> seen.member().id(), MemberView::state));
@@ -65,7 +68,7 @@ final class NodeInspections {
         }
         Inspection inspection;
         try {
-            NodeFacts facts = nodes.inspect(host);
+            NodeFacts facts = inspector.inspect(host);
             inspection =
                     new Inspection(
                             Optional.of(facts),

@@ -50,6 +50,7 @@ public final class NodeObserver {
     private final StoredClusterState state;
     private final Etcd etcd;
     private final NodeHosts nodes;
+    private final UpcomingStops stops;
     private final DataDiagnosis diagnosis;
     private final FanOut fanOut;
     private final Clock clock;
@@ -59,16 +60,18 @@ public final class NodeObserver {
             StoredClusterState state,
             Etcd etcd,
             NodeHosts nodes,
+            UpcomingStops stops,
             DataDiagnosis diagnosis,
             FanOut fanOut,
             Clock clock) {
         this.state = state;
         this.etcd = etcd;
         this.nodes = nodes;
+        this.stops = stops;
         this.diagnosis = diagnosis;
         this.fanOut = fanOut;
         this.clock = clock;
-        this.inspections = new NodeInspections(nodes, clock);
+        this.inspections = new NodeInspections(clock);
     }
 
     /// Makes the next observation inspect every node, because another process has changed
@@ -82,11 +85,14 @@ public final class NodeObserver {
             throws IOException, InterruptedException {
 
         NodeRecords records = NodeRecords.read(state);
-        List<HostSpec> targets = nodes.hosts(access, api, purpose);
+        NodeHosts.Survey survey = nodes.survey(access, api, purpose, stops.hosts());
+        List<HostSpec> targets = survey.hosts();
         boolean listIsCertain = api.speaksFor(targets.size());
         var obsolete = new HashMap<>(records.obsolete());
         List<Inspection> inspected =
-                fanOut.map(targets, host -> inspections.of(host, api, records, purpose));
+                fanOut.map(
+                        targets,
+                        host -> inspections.of(host, survey.inspector(), api, records, purpose));
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }

@@ -9,7 +9,10 @@ import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.node.LogHeader;
 import dev.quorate.manager.node.NodeFacts;
 import dev.quorate.manager.node.NodeHosts;
+import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.NodeView;
+import dev.quorate.manager.observe.Observer;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 
 import java.io.IOException;
@@ -17,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /// Models `member.sh` for one process. Each step of a script is a side effect, so a kill or a power
 /// cut can leave it half done.
@@ -87,7 +91,12 @@ record ModelNodeHosts(
     }
 
     @Override
-    public NodeFacts inspect(HostSpec host) {
+    public Survey survey(
+            AdoptedAccess access, ClusterView api, Observer.Purpose purpose, Set<String> toStop) {
+        return new Survey(access.hosts(), this::inspect);
+    }
+
+    private NodeFacts inspect(HostSpec host) {
         ModelNode node = readSettings(host);
         owner.invariants().inspected(program, node);
         return node.facts();

@@ -21,14 +21,10 @@ import dev.quorate.manager.simulation.ModelStatefulSet.Access;
 import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -46,10 +42,6 @@ final class ModelPodHosts implements NodeHosts {
     private final SimulatedProcess program;
     private final ModelOwner owner;
     private final ModelStatefulSet set;
-    private final Set<String> expected = new HashSet<>();
-    private final Set<String> stopped = new HashSet<>();
-    private @Nullable ClusterView etcd;
-    private Observer.Purpose purpose = Observer.Purpose.STATUS;
 
     ModelPodHosts(ModelNodeHosts volumes) {
         this.volumes = volumes;
@@ -59,10 +51,13 @@ final class ModelPodHosts implements NodeHosts {
     }
 
     @Override
-    public List<HostSpec> hosts(AdoptedAccess access, ClusterView api, Observer.Purpose wanted) {
+    public Survey survey(
+            AdoptedAccess access, ClusterView api, Observer.Purpose purpose, Set<String> toStop) {
         requireApi();
-        etcd = api;
-        purpose = wanted;
+        return new Survey(pods(), host -> inspect(host, api, purpose, toStop));
+    }
+
+    private List<HostSpec> pods() {
         return IntStream.rangeClosed(1, volumes.world().machines().size())
                 .mapToObj(owner::node)
                 .filter(node -> !isSurplus(node) || node.activity() != Activity.RUNNING)
@@ -72,11 +67,6 @@ final class ModelPodHosts implements NodeHosts {
                                 node.machine().spec().address(),
                                 Optional.empty()))
                 .toList();
-    }
-
-    @Override
-    public void expectStop(String host) {
-        expected.add(host);
     }
 
     private void requireApi() {
@@ -106,8 +96,8 @@ final class ModelPodHosts implements NodeHosts {
         return node(host).machine().spec();
     }
 
-    @Override
-    public NodeFacts inspect(HostSpec host) {
+    private NodeFacts inspect(
+            HostSpec host, ClusterView etcd, Observer.Purpose purpose, Set<String> toStop) {
         requireApi();
         ModelNode node = node(host);
         ModelPod pod = node.pod();
@@ -115,17 +105,10 @@ final class ModelPodHosts implements NodeHosts {
         NodeFacts.Service service = before.service();
         PodView.Phase phase = pod.phase(service.processAge());
         boolean responds =
-                Objects.requireNonNull(etcd)
-                        .memberAt(node.configuredPeerUrl)
-                        .flatMap(MemberView::answered)
-                        .isPresent();
+                etcd.memberAt(node.configuredPeerUrl).flatMap(MemberView::answered).isPresent();
         boolean blocked = service.activity() == Activity.BLOCKED;
         boolean down = blocked || (phase == PodView.Phase.FAILING && !responds);
-        boolean next =
-                responds
-                        && expected.contains(host.name())
-                        && !stopped.contains(host.name())
-                        && Objects.requireNonNull(etcd).learners().isEmpty();
+        boolean next = responds && toStop.contains(host.name()) && etcd.learners().isEmpty();
         boolean wanted = (down || next) && purpose != Observer.Purpose.MONITOR;
         Optional<Problem> problem =
                 wanted ? denial().or(() -> pod.volumeProblem) : Optional.empty();
@@ -260,7 +243,6 @@ final class ModelPodHosts implements NodeHosts {
         }
         ModelNode node = node(host);
         owner.invariants().beforeStop(program, node);
-        stopped.add(host.name());
         request(host, node.pod()::addFinalizer);
         request(host, node.pod()::delete);
         if (node.activity() != Activity.BLOCKED) {
@@ -310,7 +292,13 @@ final class ModelPodHosts implements NodeHosts {
 
     @Override
     public DataFiles files(HostSpec host) {
-        return inspect(host).examinableFiles();
+        requireApi();
+        if (node(host).pod().volumeProblem.isPresent()) {
+            return DataFiles.NONE;
+        }
+        set.volumeReads++;
+        program.spend(JOB_START);
+        return node(host).facts().storage().files();
     }
 
     @Override

@@ -17,7 +17,9 @@ import dev.quorate.manager.host.ssh.SshHost;
 import dev.quorate.manager.node.LogHeader;
 import dev.quorate.manager.node.NodeFacts;
 import dev.quorate.manager.node.NodeHosts;
+import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.NodeView;
+import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.restore.adopted.EtcdNode;
@@ -37,6 +39,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
@@ -65,7 +68,12 @@ public final class ScriptedNodes implements NodeHosts {
     }
 
     @Override
-    public NodeFacts inspect(HostSpec host) throws IOException, InterruptedException {
+    public Survey survey(
+            AdoptedAccess spec, ClusterView api, Observer.Purpose purpose, Set<String> toStop) {
+        return new Survey(spec.hosts(), this::inspect);
+    }
+
+    private NodeFacts inspect(HostSpec host) throws IOException, InterruptedException {
         try (var task = new BackgroundTask<>("inspect-" + host.name(), () -> readFacts(host))) {
             Optional<NodeFacts> facts = task.get(INSPECTION_MAX);
             if (facts.isPresent()) {

@@ -56,6 +56,12 @@ record PodSurvey(
         return new PodSurvey(api, set, templates, pods, etcd);
     }
 
+    /// Reads the settings of one pod, whether or not it exists.
+    static EtcdPod template(StatefulSetApi api, String pod) throws InterruptedException {
+        JsonNode set = api.statefulSet();
+        return EtcdPod.of(api.spec(), set, index(set, pod), api.configMaps());
+    }
+
     private static int replicas(JsonNode set) {
         return set.at("/spec/replicas").asInt(1);
     }
