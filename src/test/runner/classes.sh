@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154 # This file shares its variables with src/test/run.
 # Selects test classes for src/test/run. A list has one fully qualified name in each line.
 
 TEST_SOURCES=(./*/*/src/test/java ./src/test/java)
