@@ -29,6 +29,8 @@
         <module>backup/services</module>
         <module>restore/core</module>
         <module>restore/services</module>
+        <module>restore/nodes</module>
+        <module>restore/statefulset</module>
         <module>cli/services</module>
         <module>cli/daemon</module>
         <module>cli/commands</module>
@@ -178,6 +180,16 @@
             <dependency>
                 <groupId>dev.quorate</groupId>
                 <artifactId>quorate-restore-services</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>dev.quorate</groupId>
+                <artifactId>quorate-restore-nodes</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>dev.quorate</groupId>
+                <artifactId>quorate-restore-statefulset</artifactId>
                 <version>${project.version}</version>
             </dependency>
             <dependency>
@@ -726,6 +738,8 @@
                         <ignoredUnusedDeclaredDependencies>
                             <!-- No code refers to a plug-in. -->
                             <dependency>dev.quorate:quorate-backup-s3</dependency>
+                            <dependency>dev.quorate:quorate-restore-nodes</dependency>
+                            <dependency>dev.quorate:quorate-restore-statefulset</dependency>
                             <!-- Every module inherits these. -->
                             <dependency>org.jspecify</dependency>
                             <dependency>org.junit.jupiter</dependency>

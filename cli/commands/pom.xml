@@ -46,6 +46,11 @@
             <groupId>dev.quorate</groupId>
             <artifactId>quorate-restore-services</artifactId>
         </dependency>
+        <!-- A plug-in that one command calls: backup export-files. -->
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-restore-nodes</artifactId>
+        </dependency>
         <dependency>
             <groupId>dev.quorate</groupId>
             <artifactId>quorate-cli-services</artifactId>
@@ -100,10 +105,15 @@
             <type>test-jar</type>
             <scope>test</scope>
         </dependency>
-        <!-- Some tests use S3 addresses. -->
+        <!-- Some tests use these plug-ins. -->
         <dependency>
             <groupId>dev.quorate</groupId>
             <artifactId>quorate-backup-s3</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-restore-statefulset</artifactId>
             <scope>test</scope>
         </dependency>
         <dependency>

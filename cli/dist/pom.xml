@@ -14,10 +14,20 @@
     <description>The single jar, the packages, the image, the chart and the Ansible role.</description>
 
     <dependencies>
-        <!-- A plug-in: no other module may depend on it, except in its tests. -->
+        <!-- The plug-ins, which the ServiceLoader finds. -->
         <dependency>
             <groupId>dev.quorate</groupId>
             <artifactId>quorate-backup-s3</artifactId>
+            <scope>runtime</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-restore-nodes</artifactId>
+            <scope>runtime</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-restore-statefulset</artifactId>
             <scope>runtime</scope>
         </dependency>
         <dependency>

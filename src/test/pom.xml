@@ -93,6 +93,16 @@
         </dependency>
         <dependency>
             <groupId>dev.quorate</groupId>
+            <artifactId>quorate-restore-nodes</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-restore-statefulset</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
             <artifactId>quorate-cli-services</artifactId>
             <scope>test</scope>
         </dependency>
@@ -511,6 +521,14 @@
                 <dependency>
                     <groupId>dev.quorate</groupId>
                     <artifactId>quorate-restore-services</artifactId>
+                </dependency>
+                <dependency>
+                    <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-restore-nodes</artifactId>
+                </dependency>
+                <dependency>
+                    <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-restore-statefulset</artifactId>
                 </dependency>
                 <dependency>
                     <groupId>dev.quorate</groupId>

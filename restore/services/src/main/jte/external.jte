@@ -1,5 +1,5 @@
 @import static dev.quorate.app.restore.OwnerProcedure.SNAPSHOT
-@import static dev.quorate.manager.spec.AdoptedAccess.Installation.*
+@import static dev.quorate.manager.spec.AdoptedAccess.InstallationKind.*
 @param Runbook book
 @param OwnerProcedure owner
 !{var name = book.name();}

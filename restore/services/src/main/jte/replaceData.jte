@@ -1,5 +1,5 @@
 @import static dev.quorate.app.restore.OwnerProcedure.SNAPSHOT
-@import static dev.quorate.manager.spec.AdoptedAccess.Installation.KUBEADM
+@import static dev.quorate.manager.spec.AdoptedAccess.InstallationKind.KUBEADM
 @param OwnerProcedure owner
 <%-- Each step is one line of text and one code block. No step deletes data. --%>
 @if(owner.rancher())

@@ -1,4 +1,4 @@
-@import static dev.quorate.manager.spec.AdoptedAccess.Installation.*
+@import static dev.quorate.manager.spec.AdoptedAccess.InstallationKind.*
 @param String name
 @param OwnerProcedure owner
 If the member's data is lost or corrupt, and the other members have quorum, replace the member. Run the commands as root.

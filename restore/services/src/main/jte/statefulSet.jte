@@ -1,11 +1,10 @@
 @import dev.quorate.ShellText
 @import dev.quorate.manager.spec.StatefulSetSpec
-@import dev.quorate.restore.statefulset.StatefulSetApi
 @param Runbook book
 @param OwnerProcedure owner
 @param StatefulSetSpec set
 !{var name = book.name();}
-!{var kubectl = StatefulSetApi.kubectl(set);}
+!{var kubectl = set.kubectl();}
 If Quorate runs in a pod, run each `quorate` command there, with `kubectl exec -it`.
 
 ## A member is down

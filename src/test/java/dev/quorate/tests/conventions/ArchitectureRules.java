@@ -113,7 +113,7 @@ final class ArchitectureRules {
                             "com.exceptionfactory.jagged",
                             List.of("backup.encryption", "manager.spec.value")),
                     entry("org.quartz", List.of("daemon", "manager.spec.cron")),
-                    entry("gg.jte", List.of("app.restore", "web.pages")),
+                    entry("gg.jte", List.of("app.restore", "nodes.kubeadm", "web.pages")),
                     entry("org.HdrHistogram", List.of("app.maintenance")),
                     entry("ch.qos.logback", List.of("daemon")),
                     entry("io.prometheus", List.of("daemon.metrics")),

@@ -157,6 +157,8 @@ class ArchitectureTest {
                 resideInAnyPackage(
                         "dev.quorate.backup..",
                         "dev.quorate.restore..",
+                        "dev.quorate.nodes..",
+                        "dev.quorate.statefulset..",
                         "dev.quorate.app.adoption..",
                         "dev.quorate.app.backup..",
                         "dev.quorate.app.recovery..",
@@ -218,6 +220,40 @@ class ArchitectureTest {
                 .isNotEmpty()
                 .noneMatch(dependency ->
                         dependency.getTargetClass().getName().contains("RecoveryWindow"));
+    }
+
+    @Test
+    void oneCommandIsTheOnlyUserOfTheInstallationOnNodes() {
+        var users =
+                product.stream()
+                        .filter(type -> !type.getPackageName().startsWith("dev.quorate.nodes"))
+                        .filter(type ->
+                                type.getDirectDependenciesFromSelf().stream()
+                                        .anyMatch(used ->
+                                                used.getTargetClass()
+                                                        .getPackageName()
+                                                        .startsWith("dev.quorate.nodes")))
+                        .map(JavaClass::getSimpleName);
+
+        assertThat(users).containsExactly("BackupExportFilesCommand");
+    }
+
+    /// A new question here is probably one about the installation, which `Installation` must
+    /// answer.
+    @Test
+    void recoveryDoesNotAskTheSpecForItsInstallation() {
+        var questions =
+                product.that(resideInAnyPackage("dev.quorate.app.recovery")).stream()
+                        .filter(type -> !type.getSimpleName().equals("Installations"))
+                        .flatMap(type -> type.getAccessesFromSelf().stream())
+                        .filter(access ->
+                                access.getTargetOwner()
+                                        .getName()
+                                        .matches(
+                                                ".*\\.(ClusterSpec|AdoptedSpec|AdoptedAccess.*|StatefulSetSpec)"))
+                        .map(access -> access.getName());
+
+        assertThat(questions).containsOnly("access");
     }
 
     static Set<String> productRules() {

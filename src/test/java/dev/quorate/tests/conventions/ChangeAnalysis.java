@@ -42,7 +42,8 @@ final class ChangeAnalysis extends ArchCondition<JavaClass> {
     private static final String REFRESH = "dev.quorate.manager.state.etcd.EtcdStateStore.files(";
 
     private static final Pattern LOWER_MODULES =
-            Pattern.compile("dev\\.quorate\\.(io|certs|manager|backup|restore)\\b.*");
+            Pattern.compile(
+                    "dev\\.quorate\\.(io|certs|manager|backup|restore|nodes|statefulset)\\b.*");
 
     ChangeAnalysis() {
         super("reach changes only through dev.quorate.app");

@@ -6,6 +6,8 @@ import dev.quorate.Checkout;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.util.Comparator;
 import java.util.List;
@@ -60,11 +62,17 @@ class ModulesTest {
                 .noneMatch(module -> module.endsWith("/services"));
     }
 
-    @Test
-    void onlyTheDistributionDependsOnAPlugIn() {
+    /// `backup export-files --to-node` prepares a kubeadm node that is in no cluster yet.
+    @ParameterizedTest
+    @CsvSource({
+        "backup/s3, cli/dist",
+        "restore/statefulset, cli/dist",
+        "restore/nodes, cli/commands cli/dist"
+    })
+    void onlyTheDistributionDependsOnAPlugIn(String plugIn, String users) {
         assertThat(Repository.MODULES)
-                .filteredOn(module -> dependenciesOf(module).contains("backup/s3"))
-                .containsExactly("cli/dist");
+                .filteredOn(module -> dependenciesOf(module).contains(plugIn))
+                .containsExactly(users.split(" "));
     }
 
     @Test

@@ -91,7 +91,7 @@ class StoredFormatsTest {
                     "manager.state.StateHeader",
                     "restore.RestoreCheckpoint",
                     "restore.RestoreRates",
-                    "restore.statefulset.RestoreAnnotation",
+                    "statefulset.RestoreAnnotation",
                     "backup.log.LatestDrill",
                     "restore.drill.RestoreReadiness");
 

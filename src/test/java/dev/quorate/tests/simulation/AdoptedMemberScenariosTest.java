@@ -2,7 +2,7 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.tests.support.CommandRun;
@@ -31,7 +31,7 @@ class AdoptedMemberScenariosTest {
     @Test
     void replacesTheEmptiedFirstKubeadmNode() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     MemberId old = story.owner.id(1);
                     story.empty(1);
@@ -59,7 +59,7 @@ class AdoptedMemberScenariosTest {
     @Test
     void dryRunShowsEveryStepAndChangesNothing() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     story.empty(1);
 
@@ -87,7 +87,7 @@ class AdoptedMemberScenariosTest {
 
     @ParameterizedTest
     @EnumSource(names = {"KUBEADM", "SYSTEMD", "DEBIAN"})
-    void replacesAHealthyLeaderAndThenItsCorruptSuccessor(Installation installation)
+    void replacesAHealthyLeaderAndThenItsCorruptSuccessor(InstallationKind installation)
             throws IOException {
         AdoptedStory.play(
                 installation,
@@ -109,7 +109,7 @@ class AdoptedMemberScenariosTest {
     @Test
     void replacesANodeThatServesAnEmptyClusterAfterItsRemoval() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     long clusterId = story.site.applied(1).orElseThrow().clusterId();
                     splitFirstNode(story);
@@ -125,7 +125,7 @@ class AdoptedMemberScenariosTest {
     @Test
     void refusesASeparateClusterThatIsAheadUntilItIsStopped() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     splitFirstNode(story);
                     IntStream.range(10_000, 10_500).forEach(id -> story.site.write(1, id));
@@ -141,7 +141,7 @@ class AdoptedMemberScenariosTest {
     @Test
     void reportsNoLossWhileOnlyTheEmptiedNodeResponds() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     story.deployment.pass(30);
                     story.run("backup now").expect(0);
@@ -165,7 +165,7 @@ class AdoptedMemberScenariosTest {
     @Test
     void doesNotJoinTheRealMembersToAnEmptyCluster() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     splitFirstNode(story);
                     story.site.crashLoop(2);
@@ -185,7 +185,7 @@ class AdoptedMemberScenariosTest {
     @Test
     void refusesToDiscardDataThatIsAheadOfTheCluster() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     story.node(1).stop();
                     Runnable rollBackOthers = story.site.takeDiskImages();
@@ -205,7 +205,7 @@ class AdoptedMemberScenariosTest {
     @Test
     void reportsADifferentHashAndItsRemedyWorks() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     story.empty(1);
                     story.deployment.wrongHashOn = 3;
@@ -225,7 +225,7 @@ class AdoptedMemberScenariosTest {
 
     @ParameterizedTest
     @EnumSource(names = {"KUBEADM", "SYSTEMD", "DEBIAN"})
-    void stopOutlastsARebootUntilTheStart(Installation installation) throws IOException {
+    void stopOutlastsARebootUntilTheStart(InstallationKind installation) throws IOException {
         AdoptedStory.play(
                 installation,
                 story -> {
@@ -244,7 +244,7 @@ class AdoptedMemberScenariosTest {
 
     @ParameterizedTest
     @EnumSource(names = {"KUBEADM", "SYSTEMD", "DEBIAN"})
-    void restartsOneMemberAtATime(Installation installation) throws IOException {
+    void restartsOneMemberAtATime(InstallationKind installation) throws IOException {
         AdoptedStory.play(
                 installation,
                 story -> {
@@ -266,7 +266,7 @@ class AdoptedMemberScenariosTest {
     @Test
     void stopThatLosesQuorumNeedsTheOverride() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     story.run("member stop etcd1 --yes").expect(0);
                     story.expectRefusal(
@@ -285,7 +285,7 @@ class AdoptedMemberScenariosTest {
 
     @ParameterizedTest
     @EnumSource(names = {"KUBEADM", "SYSTEMD", "DEBIAN"})
-    void doesNotStartAMemberThatHasLostItsData(Installation installation) throws IOException {
+    void doesNotStartAMemberThatHasLostItsData(InstallationKind installation) throws IOException {
         AdoptedStory.play(
                 installation,
                 story -> {
@@ -301,7 +301,7 @@ class AdoptedMemberScenariosTest {
 
     @ParameterizedTest
     @EnumSource(names = {"KUBEADM", "SYSTEMD", "DEBIAN"})
-    void removalBlocksACrashLoopAndTheNodeCanBeAddedAgain(Installation installation)
+    void removalBlocksACrashLoopAndTheNodeCanBeAddedAgain(InstallationKind installation)
             throws IOException {
         AdoptedStory.play(
                 installation,
@@ -322,7 +322,7 @@ class AdoptedMemberScenariosTest {
     void addsANodeThatHasTheUnit() throws IOException {
         AdoptedStory.play(
                 1,
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 4,
                 story -> {
                     story.expectRefusal("member add h1", "already has a member");
@@ -337,7 +337,7 @@ class AdoptedMemberScenariosTest {
     @Test
     void removalFromAnUnreachableNodeNeedsTheOverride() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     story.empty(1);
                     story.site.cutManagement(1);
@@ -358,7 +358,7 @@ class AdoptedMemberScenariosTest {
     void removalWithoutHostsNeedsTheOverrideAndAQuorum() throws IOException {
         AdoptedStory.play(
                 1,
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 0,
                 story -> {
                     story.node(1).stop();
@@ -381,7 +381,7 @@ class AdoptedMemberScenariosTest {
     void learnersAndTheLeaderNeedNoHosts() throws IOException {
         AdoptedStory.play(
                 1,
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 0,
                 story -> {
                     story.run("cluster leader move etcd3").expect(0);
@@ -404,7 +404,7 @@ class AdoptedMemberScenariosTest {
     void refusesOwnersThatManageTheMembers() throws IOException {
         AdoptedStory.play(
                 1,
-                Installation.K3S,
+                InstallationKind.K3S,
                 0,
                 story -> {
                     for (String command :
@@ -423,7 +423,7 @@ class AdoptedMemberScenariosTest {
     void refusesAMemberWithoutAHost() throws IOException {
         AdoptedStory.play(
                 1,
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 2,
                 story -> {
                     story.expectRefusal("member replace etcd3", "no host for etcd3");
@@ -485,7 +485,7 @@ class AdoptedMemberScenariosTest {
     void refusesAReplacementBeforeAnyChange(String refusal, AdoptedStory.Script cause)
             throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     cause.play(story);
                     story.deployment.pass(6);

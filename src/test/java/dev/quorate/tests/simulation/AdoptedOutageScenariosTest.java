@@ -2,7 +2,7 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -18,7 +18,7 @@ class AdoptedOutageScenariosTest {
     @Test
     void startAfterAnOutageLeavesARemovedNodeBlocked() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     story.run("member remove etcd1 --yes").expect(3);
                     story.node(2).stop();
@@ -35,7 +35,7 @@ class AdoptedOutageScenariosTest {
     @Test
     void statusOffersToStartABlockedMemberOnceTheQuorumIsLost() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     story.run("member stop etcd1 --yes").expect(0);
                     assertThat(story.run("cluster status").out())
@@ -56,7 +56,7 @@ class AdoptedOutageScenariosTest {
     @Test
     void daemonDoesNotResumeACommandAfterTheOwnerHasRemovedTheMember() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     story.run("cluster adopt --repair --yes").expect(0);
                     story.node(3).kubeletRestarts = false;
@@ -73,7 +73,7 @@ class AdoptedOutageScenariosTest {
     @Test
     void memberThatTheFirstObservationMissesIsNotItsOwnReplacement() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     List<Runnable> reconnect =
                             Stream.of(1, 2, 3).map(story.site::cutFromManager).toList();

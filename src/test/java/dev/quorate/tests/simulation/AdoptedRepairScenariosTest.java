@@ -3,7 +3,7 @@ package dev.quorate.tests.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.claim.model.FencingToken;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.junit.jupiter.api.Tag;
@@ -21,7 +21,7 @@ class AdoptedRepairScenariosTest {
     @Test
     void repairsNothingWithoutTheOptIn() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     story.run("cluster adopt --repair --dry-run").expect(0);
                     assertThat(story.site.token(1)).isEmpty();
@@ -36,7 +36,8 @@ class AdoptedRepairScenariosTest {
 
     @ParameterizedTest
     @EnumSource(names = {"KUBEADM", "SYSTEMD", "DEBIAN"})
-    void repairsAfterTheGracePeriodUpToTheDailyLimit(Installation installation) throws IOException {
+    void repairsAfterTheGracePeriodUpToTheDailyLimit(InstallationKind installation)
+            throws IOException {
         AdoptedStory.play(
                 installation,
                 story -> {
@@ -60,7 +61,7 @@ class AdoptedRepairScenariosTest {
 
     @ParameterizedTest
     @EnumSource(names = {"KUBEADM", "SYSTEMD", "DEBIAN"})
-    void repairsACorruptLeader(Installation installation) throws IOException {
+    void repairsACorruptLeader(InstallationKind installation) throws IOException {
         AdoptedStory.play(
                 installation,
                 story -> {
@@ -79,7 +80,7 @@ class AdoptedRepairScenariosTest {
     @Test
     void finishesAReplacementThatHasTimedOut() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     story.run("cluster adopt --repair --yes").expect(0);
                     story.empty(1);
@@ -97,7 +98,7 @@ class AdoptedRepairScenariosTest {
     @Test
     void repairsALeaderThatServesFromDeletedFiles() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     story.automate();
                     story.node(2).unlinkData();
@@ -112,7 +113,7 @@ class AdoptedRepairScenariosTest {
     @Test
     void leavesACrashLoopOnIntactData() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     story.automate();
                     story.site.crashLoop(1);
@@ -124,7 +125,7 @@ class AdoptedRepairScenariosTest {
     @Test
     void leavesAMemberThatItHasNeverSeenServe() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     story.empty(1);
                     story.automate();
@@ -136,7 +137,7 @@ class AdoptedRepairScenariosTest {
     @Test
     void leavesALostQuorum() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     story.automate();
                     story.site.corrupt(1);
@@ -148,7 +149,7 @@ class AdoptedRepairScenariosTest {
 
     @ParameterizedTest
     @EnumSource(names = {"KUBEADM", "SYSTEMD", "DEBIAN"})
-    void missingMountIsNotLostData(Installation installation) throws IOException {
+    void missingMountIsNotLostData(InstallationKind installation) throws IOException {
         AdoptedStory.play(
                 installation,
                 story -> {
@@ -166,7 +167,7 @@ class AdoptedRepairScenariosTest {
     @Test
     void commandReplacesAMemberWhoseVolumeIsLost() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     story.automate();
                     story.node(1).unmount();
@@ -181,7 +182,7 @@ class AdoptedRepairScenariosTest {
     @Test
     void waitsDuringAPause() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     story.automate();
                     story.run("cluster pause --reason maintenance").expect(0);
@@ -196,7 +197,7 @@ class AdoptedRepairScenariosTest {
     @Test
     void waitsWhileKubeadmRuns() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     story.automate();
                     story.node(3).runsKubeadm = true;
@@ -211,7 +212,7 @@ class AdoptedRepairScenariosTest {
     @Test
     void waitsWhileVersionsDiffer() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     story.automate();
                     story.node(3).version = EtcdVersion.reported("3.6.1").orElseThrow();
@@ -226,7 +227,7 @@ class AdoptedRepairScenariosTest {
     @Test
     void waitsWhileAForeignLearnerExists() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     story.automate();
                     story.owner.addLearner(4);
@@ -241,7 +242,7 @@ class AdoptedRepairScenariosTest {
     @Test
     void waitsWhileAnyNodeIsUnreachable() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     story.automate();
                     Runnable reconnect = story.site.cutManagement(3);
@@ -255,7 +256,7 @@ class AdoptedRepairScenariosTest {
 
     @ParameterizedTest
     @EnumSource(names = {"KUBEADM", "SYSTEMD", "DEBIAN"})
-    void neverStartsWhatTheOwnerHasStopped(Installation installation) throws IOException {
+    void neverStartsWhatTheOwnerHasStopped(InstallationKind installation) throws IOException {
         AdoptedStory.play(
                 installation,
                 story -> {
@@ -272,7 +273,7 @@ class AdoptedRepairScenariosTest {
     @Test
     void neverStartsWhatAnOperatorHasStopped() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     story.automate();
                     story.run("member stop etcd1 --yes").expect(0);
@@ -284,7 +285,7 @@ class AdoptedRepairScenariosTest {
 
     @ParameterizedTest
     @EnumSource(names = {"KUBEADM", "SYSTEMD", "DEBIAN"})
-    void neverAddsWhatTheOwnerHasRemoved(Installation installation) throws IOException {
+    void neverAddsWhatTheOwnerHasRemoved(InstallationKind installation) throws IOException {
         AdoptedStory.play(
                 installation,
                 story -> {
@@ -299,7 +300,7 @@ class AdoptedRepairScenariosTest {
     @Test
     void neverAddsWhatAnOperatorHasRemoved() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     story.automate();
                     story.run("member remove etcd1 --yes").expect(3);
@@ -312,7 +313,7 @@ class AdoptedRepairScenariosTest {
     @ValueSource(strings = {"stop h1", "header h1"})
     void endsItsRepairWhenTheOwnerRemovesTheMember(String change) throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     story.automate();
                     story.empty(1);
@@ -327,7 +328,7 @@ class AdoptedRepairScenariosTest {
     @Test
     void reportsADifferentHashAndReplacesNothingElse() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     story.automate();
                     story.deployment.wrongHashOn = 3;
@@ -341,12 +342,12 @@ class AdoptedRepairScenariosTest {
     @Test
     void refusesASecondManager() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     story.run("cluster adopt --repair --yes").expect(0);
                     FencingToken claim = story.site.token(1).orElseThrow();
                     ModelManager second = story.deployment.deposed;
-                    story.adopt(second, Installation.KUBEADM, 3);
+                    story.adopt(second, InstallationKind.KUBEADM, 3);
                     story.empty(1);
 
                     for (String command :

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.manager.observe.NodeView.Activity;
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.simulation.TestTier;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.tests.support.CommandRun;
 
 import org.junit.jupiter.api.Tag;
@@ -33,8 +33,8 @@ import java.util.stream.Stream;
 @Tag("sampled")
 @Tag("simulation")
 class AdoptedSimulationTest {
-    private static final List<Installation> INSTALLATIONS =
-            List.of(Installation.KUBEADM, Installation.SYSTEMD, Installation.DEBIAN);
+    private static final List<InstallationKind> INSTALLATIONS =
+            List.of(InstallationKind.KUBEADM, InstallationKind.SYSTEMD, InstallationKind.DEBIAN);
 
     /// Every repair has at least this many side effects.
     private static final int EFFECTS_MIN = 22;
@@ -89,7 +89,7 @@ class AdoptedSimulationTest {
                     .isTrue();
             return;
         }
-        for (Installation installation :
+        for (InstallationKind installation :
                 TestTier.sampleOr(List.of(INSTALLATIONS.get(number % 3)), INSTALLATIONS)) {
             int effect = 1;
             while (finishes(installation, driver, mishap, effect)) {
@@ -103,7 +103,7 @@ class AdoptedSimulationTest {
 
     /// @return false if the repair has fewer side effects
     private static boolean finishes(
-            Installation installation, Driver driver, Mishap mishap, int effect)
+            InstallationKind installation, Driver driver, Mishap mishap, int effect)
             throws IOException {
         var struck = new AtomicBoolean();
         AdoptedStory.play(
@@ -208,7 +208,7 @@ class AdoptedSimulationTest {
             int effect = next;
             AdoptedStory.play(
                     1,
-                    Installation.SYSTEMD,
+                    InstallationKind.SYSTEMD,
                     4,
                     story -> {
                         story.manager.plan(effect, ModelProgram::kill);

@@ -9,7 +9,7 @@ import dev.quorate.manager.simulation.ModelNode;
 import dev.quorate.manager.simulation.ModelOwner;
 import dev.quorate.manager.simulation.ModelSite;
 import dev.quorate.manager.simulation.Violation;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
@@ -54,7 +54,7 @@ final class AdoptedStory {
         void play(AdoptedStory story) throws Exception;
     }
 
-    private AdoptedStory(Deployment deployment, Installation installation) {
+    private AdoptedStory(Deployment deployment, InstallationKind installation) {
         this.deployment = deployment;
         site = deployment.site;
         manager = deployment.manager;
@@ -65,7 +65,7 @@ final class AdoptedStory {
         deployment.pass(20);
     }
 
-    static void play(Installation installation, Script script) throws IOException {
+    static void play(InstallationKind installation, Script script) throws IOException {
         play(1, installation, 3, script);
     }
 
@@ -73,7 +73,7 @@ final class AdoptedStory {
     /// transcript.
     ///
     /// @param hosts the number of nodes in the spec
-    static void play(long seed, Installation installation, int hosts, Script script)
+    static void play(long seed, InstallationKind installation, int hosts, Script script)
             throws IOException {
         try (var deployment = new Deployment(seed, AdoptedStory::withOwnAddress)) {
             var story = new AdoptedStory(deployment, installation);
@@ -111,7 +111,7 @@ final class AdoptedStory {
 
     /// Registers the cluster directly, because `cluster adopt` discovers the nodes over SSH. Each
     /// manager has its own store.
-    void adopt(ModelManager adopter, Installation installation, int hosts) throws IOException {
+    void adopt(ModelManager adopter, InstallationKind installation, int hosts) throws IOException {
         String endpoints =
                 IntStream.rangeClosed(1, 3)
                         .mapToObj(node ->
@@ -129,7 +129,7 @@ final class AdoptedStory {
                         adopter.deposed
                                 ? deployment.root.resolve("other-store")
                                 : deployment.store());
-        boolean pods = installation == Installation.STATEFULSET;
+        boolean pods = installation == InstallationKind.STATEFULSET;
         String yaml =
                 """
                 apiVersion: quorate.dev/v1
@@ -161,7 +161,7 @@ final class AdoptedStory {
     /// Replaces Quorate's pod with one that has an empty state.
     void replaceManagerPod() throws IOException {
         Directories.delete(deployment.home());
-        adopt(manager, Installation.STATEFULSET, 0);
+        adopt(manager, InstallationKind.STATEFULSET, 0);
     }
 
     private void write() {

@@ -2,7 +2,7 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.tests.support.CommandRun;
 
 import org.junit.jupiter.api.Tag;
@@ -17,7 +17,7 @@ class FailingLearnerScenariosTest {
     @Test
     void daemonStopsAfterOneLearner() throws IOException {
         AdoptedStory.play(
-                Installation.DEBIAN,
+                InstallationKind.DEBIAN,
                 story -> {
                     story.automate();
                     story.empty(1);
@@ -34,7 +34,7 @@ class FailingLearnerScenariosTest {
     @Test
     void eachCommandGivesOneLearnerAllItsStarts() throws IOException {
         AdoptedStory.play(
-                Installation.DEBIAN,
+                InstallationKind.DEBIAN,
                 story -> {
                     story.empty(1);
                     story.site.crashLoop(1);
@@ -60,7 +60,7 @@ class FailingLearnerScenariosTest {
     @Test
     void newLearnerDoesNotInheritTheStartsOfOneThatLostItsData() throws IOException {
         AdoptedStory.play(
-                Installation.DEBIAN,
+                InstallationKind.DEBIAN,
                 story -> {
                     story.automate();
                     story.empty(1);

@@ -44,7 +44,7 @@ final class HistoryDay {
     /// @param sameId whether it has the ID of the real cluster
     /// @param replayed the number of the real cluster's first writes that a playbook makes again
     /// @param further the number of other writes that follow
-    record Installation(boolean sameId, int replayed, int further, boolean compacted) {}
+    record Reinstallation(boolean sameId, int replayed, int further, boolean compacted) {}
 
     private final AdoptedStory story;
     private final SplittableRandom random;
@@ -114,7 +114,7 @@ final class HistoryDay {
         }
     }
 
-    private Installation randomInstallation() {
+    private Reinstallation randomInstallation() {
         int writes = archived.writes().size();
         int replayed =
                 switch (random.nextInt(3)) {
@@ -124,7 +124,7 @@ final class HistoryDay {
                 };
         // Prefer what is hard to notice: the old ID, a higher revision and a compaction.
         int further = usually() ? writes + random.nextInt(writes + 1) : random.nextInt(3);
-        return new Installation(usually(), replayed, further, usually());
+        return new Reinstallation(usually(), replayed, further, usually());
     }
 
     private boolean usually() {
@@ -220,7 +220,7 @@ final class HistoryDay {
     }
 
     /// Lets the owner install another cluster, and Quorate store its data.
-    void replaceCluster(Installation installation, boolean losesManager) throws Exception {
+    void replaceCluster(Reinstallation installation, boolean losesManager) throws Exception {
         story.manager.log("the cluster is replaced: " + installation);
         if (losesManager) {
             stopDaemon();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.manager.spec.AdoptedAccess;
-import dev.quorate.tests.simulation.HistoryDay.Installation;
+import dev.quorate.tests.simulation.HistoryDay.Reinstallation;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,7 +28,7 @@ class HistoryDaySimulationTest {
     private static void play(long seed, Script script) throws IOException {
         AdoptedStory.play(
                 seed,
-                AdoptedAccess.Installation.SYSTEMD,
+                AdoptedAccess.InstallationKind.SYSTEMD,
                 0,
                 story -> script.play(new HistoryDay(story, seed), story));
     }
@@ -55,7 +55,7 @@ class HistoryDaySimulationTest {
                 (day, _) -> {
                     for (int disaster = 0; disaster < 2; disaster++) {
                         day.replaceCluster(
-                                new Installation(false, 0, 0, false), /* losesManager= */ true);
+                                new Reinstallation(false, 0, 0, false), /* losesManager= */ true);
                         day.restoreEarlierData();
                     }
                 });
@@ -70,7 +70,7 @@ class HistoryDaySimulationTest {
                 1,
                 (day, _) -> {
                     day.replaceCluster(
-                            new Installation(true, 1, 3 * day.archivedWrites(), true),
+                            new Reinstallation(true, 1, 3 * day.archivedWrites(), true),
                             losesManager);
 
                     assertThat(day.checkLatest()).as("refused").isFalse();
@@ -90,7 +90,8 @@ class HistoryDaySimulationTest {
                     day.stopDaemon();
 
                     day.replaceCluster(
-                            new Installation(sameId, loaded, 0, false), /* losesManager= */ false);
+                            new Reinstallation(sameId, loaded, 0, false),
+                            /* losesManager= */ false);
 
                     assertThat(day.checkLatest()).as("refused").isTrue();
                     day.restoreEarlierData();
@@ -111,7 +112,7 @@ class HistoryDaySimulationTest {
                                     .asString();
 
                     day.replaceCluster(
-                            new Installation(true, 0, 0, false), /* losesManager= */ false);
+                            new Reinstallation(true, 0, 0, false), /* losesManager= */ false);
 
                     String second = before.substring(0, "2026-01-01T00:00:00".length());
                     assertThat(story.run("backup status").out())

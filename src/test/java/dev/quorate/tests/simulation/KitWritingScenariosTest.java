@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.kit.RecoveryKit;
 import dev.quorate.manager.claim.ClaimState;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -178,7 +178,7 @@ class KitWritingScenariosTest {
     @Test
     void missingKitOfARepositoryIsAnErrorWithoutTheState() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     Path saved = loseManager(story);
                     Path kit = kit(story.deployment);
@@ -247,7 +247,7 @@ class KitWritingScenariosTest {
     @Test
     void kitComesThroughAPipeUnlessTheCommandMustChangeIt() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     Path kit = loseManager(story);
 
@@ -411,7 +411,7 @@ class KitWritingScenariosTest {
     @Test
     void machineThatOnlyRestoresWritesNoKit() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     Path spec =
                             Files.copy(
@@ -460,7 +460,7 @@ class KitWritingScenariosTest {
     @Test
     void adoptionWithTheKitKeepsTheSigningKeySoThatTheSavedKitStaysValid() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     Path saved = loseManager(story);
                     String adopt = "cluster adopt --recovery-kit " + kit(story.deployment);
@@ -493,10 +493,10 @@ class KitWritingScenariosTest {
     @Test
     void adoptionWithTheKitReplacesARegistrationWithAnotherKey() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     Path saved = loseManager(story);
-                    story.adopt(story.manager, Installation.SYSTEMD, 3);
+                    story.adopt(story.manager, InstallationKind.SYSTEMD, 3);
 
                     story.run("cluster adopt --confirm prod --recovery-kit " + saved).expect(0);
 
@@ -508,7 +508,7 @@ class KitWritingScenariosTest {
     @Test
     void adoptionWithoutAnEscrowChangesNothingAndPrintsTheCommandWithTrust() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     Path saved = loseManager(story);
                     Path kit = kit(story.deployment);
@@ -534,7 +534,7 @@ class KitWritingScenariosTest {
     @Test
     void adoptionWithTheKitAfterALeakReplacesTheSigningKey() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     Path saved = loseManager(story);
                     Path kit = kit(story.deployment);

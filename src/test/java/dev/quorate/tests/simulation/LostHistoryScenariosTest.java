@@ -6,7 +6,7 @@ import dev.quorate.backup.history.LostHistory;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.simulation.Keyspace;
 import dev.quorate.manager.simulation.ModelOwner;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Directories;
 
@@ -72,7 +72,7 @@ class LostHistoryScenariosTest {
     @Test
     void emptyClusterDisplacesNothingUntilTheLossIsAccepted() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     String real = "";
                     for (int hour = 0; hour < 3; hour++) {
@@ -112,7 +112,7 @@ class LostHistoryScenariosTest {
     @Test
     void emptyClusterThatHasOvertakenASmallOneIsNotTakenForIt() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     String real = backUp(story, 0);
                     long end = revision(story);
@@ -128,7 +128,7 @@ class LostHistoryScenariosTest {
     @Test
     void statusNamesAStoppedMemberThatMayHaveMoreThanTheBackups() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     backUp(story, 0);
                     story.node(1).stop();
@@ -146,7 +146,7 @@ class LostHistoryScenariosTest {
     @ValueSource(booleans = {false, true})
     void realClusterThatReturnsIsTheLatestAgain(boolean takeover) throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     Path kit = story.deployment.root.resolve("prod.kit");
                     story.run("cluster apply --yes --recovery-kit " + kit).expect(0);
@@ -173,7 +173,7 @@ class LostHistoryScenariosTest {
     @Test
     void rollbackWaitsForTheOperatorsChoice() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     backUp(story, 0);
                     story.deployment.pass(2);
@@ -220,7 +220,7 @@ class LostHistoryScenariosTest {
     @Test
     void restoreWithABumpEndsTheLossWithoutADoubtAboutTheEmptyCluster() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     backUp(story, 0);
                     story.stopWriting();
@@ -267,7 +267,7 @@ class LostHistoryScenariosTest {
     @Test
     void takeoverOfEncryptedBackupsNoticesAnEmptyClusterThatHasOvertakenThem() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     Path kit = story.deployment.root.resolve("prod.kit");
                     story.run("cluster apply --yes --recovery-kit " + kit).expect(0);

@@ -81,6 +81,7 @@ final class ModelPorts {
                                 program.nodes(
                                         deployment.owner.orElseThrow(), manager, this::copyData)),
                 root -> new ManagerState(root, new ModelState(new FileStateStore(root), program)),
+                _ -> Optional.empty(),
                 (address, settings) ->
                         new Store(
                                 deployment.stores.wrap(

@@ -3,7 +3,7 @@ package dev.quorate.tests.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.kit.RecoveryKit;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.InProcessCli;
@@ -124,7 +124,7 @@ class MovedStoreScenariosTest {
     @Test
     void adoptionWithTheSavedKitContinuesInTheStoreThatTheRefusalPrints() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     Path kit = story.deployment.root.resolve("saved.kit");
                     Path next = Files.createDirectory(story.deployment.root.resolve("next"));

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.notify.PlannedWork;
 import dev.quorate.app.status.model.Condition;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.Tag;
@@ -48,7 +48,7 @@ class NotificationScenariosTest {
     @Test
     void replacementOfAKubeadmMemberSendsNothing() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     var monitor = new ModelMonitor(story.deployment);
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Checkout;
 import dev.quorate.manager.simulation.ModelProgram;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Directories;
 
@@ -142,7 +142,7 @@ class OutageScreensTest {
     @Test
     void kubeadmMemberKeepsCrashing() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     story.manager.startDaemon();
                     story.site.corrupt(3);

@@ -2,7 +2,7 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,7 +33,7 @@ class PeerUrlScenariosTest {
     @Test
     void memberCommandsFindTheMemberByItsDataAndKeepItsPeerUrl() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     useNamesInAllSettings(story);
 
@@ -54,7 +54,7 @@ class PeerUrlScenariosTest {
     @Test
     void nodeThatHasLostItsDataFindsTheMemberByItsInitialCluster() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     advertiseNames(story);
                     story.empty(1);
@@ -68,7 +68,7 @@ class PeerUrlScenariosTest {
     @Test
     void daemonRepairsANodeThatItHasMatchedByItsData() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     useNamesInAllSettings(story);
                     story.automate();
@@ -83,7 +83,7 @@ class PeerUrlScenariosTest {
     @Test
     void nodesWithDataThatMatchesNoMemberKeepTheRefusalForASplitBrain() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     story.owner.remove(1);
                     story.deployment.pass(6);

@@ -62,7 +62,7 @@ class PlantedServiceBugsTest {
                     new Bug(
                             "recovery/InPlaceCluster",
                             "!options.overrides().contains(SafetyCheck.SILENT_MEMBERS)",
-                            "nodes.isPresent()",
+                            "target.restarts().isPresent()",
                             RecoverySimulationTest.class,
                             "seedsWithAHiddenQuorumPass"),
                     new Bug(

@@ -2,7 +2,7 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.tests.support.CommandRun;
 
 import java.io.IOException;
@@ -28,7 +28,7 @@ final class PodStory {
     private PodStory() {}
 
     static void play(AdoptedStory.Script script) throws IOException {
-        AdoptedStory.play(Installation.STATEFULSET, script);
+        AdoptedStory.play(InstallationKind.STATEFULSET, script);
     }
 
     static void strike(AdoptedStory story, Fault fault) {

@@ -8,7 +8,7 @@ import static dev.quorate.tests.simulation.OpenFault.REJECTED_LOGIN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.simulation.ModelProgram;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.drill.RestoreReadiness;
@@ -174,7 +174,7 @@ class PreflightScenariosTest {
     @Test
     void knownFaultsOfAnAdoptedClusterRefuseBeforeAnyChange() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 story -> {
                     try (var _ = EXPIRED_PEER_CERTIFICATES.open(story.deployment)) {
                         for (String verb : List.of("stop", "restart", "replace")) {
@@ -215,7 +215,7 @@ class PreflightScenariosTest {
     @Test
     void fullDatabaseWaitsForAMemberThatHasNeverResponded() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     story.empty(3);
                     FULL_DATABASE.open(story.deployment);
@@ -229,7 +229,7 @@ class PreflightScenariosTest {
     void defragmentationWithoutAccessToTheHostsSaysWhatWasNotChecked() throws IOException {
         AdoptedStory.play(
                 1,
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 0,
                 story ->
                         assertThat(story.run("cluster defrag --threshold 0").expect(0).err())

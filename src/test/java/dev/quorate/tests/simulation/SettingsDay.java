@@ -8,7 +8,7 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.simulation.ModelProgram;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.local.gameday.Scenario;
 import dev.quorate.tests.simulation.SettingsAudit.MachineState;
@@ -172,7 +172,7 @@ final class SettingsDay {
         ModelManager first = deployment.manager;
         Files.createDirectory(deployment.store());
         Files.createDirectory(SettingsFile.secondaryStore(deployment));
-        var _ = deployment.site.install(Installation.SYSTEMD, 3);
+        var _ = deployment.site.install(InstallationKind.SYSTEMD, 3);
         deployment.pass(20);
         write();
 

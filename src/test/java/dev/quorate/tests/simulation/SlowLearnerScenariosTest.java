@@ -3,7 +3,7 @@ package dev.quorate.tests.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.simulation.ModelSite;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.tests.support.CommandRun;
 
 import org.junit.jupiter.api.Tag;
@@ -40,7 +40,7 @@ class SlowLearnerScenariosTest {
     @Test
     void replacementInAnAdoptedClusterOutlastsABriefLossOfQuorum() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     CommandRun replace = replaceDuringFreeze(story, BRIEF_SECONDS);
 
@@ -52,7 +52,7 @@ class SlowLearnerScenariosTest {
     @Test
     void lastingLossOfQuorumEndsTheReplacement() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     CommandRun replace = replaceDuringFreeze(story, 90);
 

@@ -10,7 +10,7 @@ import dev.quorate.backup.store.fs.DirectoryStore;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.claim.SettingsConfirmation;
 import dev.quorate.manager.claim.SettingsGate;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -33,7 +33,7 @@ class TakeBackScenariosTest {
 
     /// An adopted cluster without hosts, so that the store is the only evidence.
     private static void play(AdoptedStory.Script script) throws IOException {
-        AdoptedStory.play(1, Installation.SYSTEMD, 0, script);
+        AdoptedStory.play(1, InstallationKind.SYSTEMD, 0, script);
     }
 
     private static StoredClusterState state(ModelManager machine) {

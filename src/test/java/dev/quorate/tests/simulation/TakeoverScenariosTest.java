@@ -12,7 +12,7 @@ import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.claim.model.ObservedToken;
 import dev.quorate.manager.claim.model.SettingsVersion;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
@@ -43,7 +43,7 @@ class TakeoverScenariosTest {
     /// An adopted cluster whose manager has claimed the nodes, and has taken a backup.
     private static void playAdopted(AdoptedStory.Script script) throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     story.run("cluster take-over").expect(0);
                     story.run("backup now").expect(0);
@@ -163,7 +163,7 @@ class TakeoverScenariosTest {
     @Test
     void outdatedStateWithARotatedKeyCannotTakeOverByAdoptingAgain() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     story.run("backup now").expect(0);
                     story.run("certs rotate-signing-key").expect(0);
@@ -179,7 +179,7 @@ class TakeoverScenariosTest {
     @Test
     void adoptionClaimsTheNodesOnlyUnderTheOperationLock() throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     story.run("backup now").expect(0);
                     story.run("certs rotate-signing-key").expect(0);

@@ -13,7 +13,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.manager.simulation.TestTier;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -102,7 +102,7 @@ class TwoFaultsSimulationTest {
     void firstStepForAnAdoptedClusterIsNeverRefused(OpenFault first, OpenFault second)
             throws IOException {
         AdoptedStory.play(
-                Installation.SYSTEMD,
+                InstallationKind.SYSTEMD,
                 story -> {
                     story.run("backup now").expect(0);
                     play(story.deployment, first, second);

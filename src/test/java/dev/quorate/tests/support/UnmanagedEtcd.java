@@ -168,7 +168,7 @@ public final class UnmanagedEtcd implements AutoCloseable {
                 Optional.of(new AdoptedAccess.ClientCertificate(certFile(), keyFile()))
                         .filter(_ -> transport == Transport.MUTUAL_TLS),
                 Optional.of(new AdoptedAccess.Login(USER, passwordFile())).filter(_ -> auth),
-                AdoptedAccess.Installation.OTHER);
+                AdoptedAccess.InstallationKind.OTHER);
     }
 
     public ClientCredentials credentials() {

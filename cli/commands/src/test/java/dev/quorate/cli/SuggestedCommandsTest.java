@@ -103,7 +103,7 @@ class SuggestedCommandsTest {
     /// The dashboard's templates are HTML, and get their commands from Java.
     private static boolean hasMessages(Path file) {
         return file.toString()
-                .matches(".*/src/main/java/.*\\.java|.*/services/src/main/jte/.*\\.jte");
+                .matches(".*/src/main/java/.*\\.java|.*/restore/\\w+/src/main/jte/.*\\.jte");
     }
 
     /// Returns a Java source, or the lines of a template as Java literals.

@@ -137,7 +137,7 @@ class HelmChartTest {
         }
         assertThat(only(objects, "Deployment").toString()).contains("--listen=127.0.0.1:7380");
         assertThat(spec(objects).access().installation())
-                .isEqualTo(AdoptedAccess.Installation.KUBEADM);
+                .isEqualTo(AdoptedAccess.InstallationKind.KUBEADM);
     }
 
     @Test

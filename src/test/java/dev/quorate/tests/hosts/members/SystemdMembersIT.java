@@ -38,7 +38,7 @@ class SystemdMembersIT {
                             Optional.empty(),
                             Optional.empty(),
                             Optional.empty(),
-                            AdoptedAccess.Installation.OTHER));
+                            AdoptedAccess.InstallationKind.OTHER));
 
     @RegisterExtension private final Quorate quorate = Quorate.offlineForEachTest();
     @RegisterExtension private final Quorate other = Quorate.offlineForEachTest();

@@ -30,7 +30,7 @@ class PlantedLinksIT {
     private static final Path ROOT = Checkout.ROOT;
     private static final String NAMESPACES = "unshare --mount --pid --fork --mount-proc ";
     private static final String VOLUME =
-            "restore/core/src/main/resources/dev/quorate/restore/statefulset/volume.sh";
+            "restore/statefulset/src/main/resources/dev/quorate/statefulset/volume.sh";
     private static final String TOKEN =
             "token_link=/run/claim\n" + ClaimRecord.NONE.shellVariables();
     private static final String CALL = "\"$@\"\n";

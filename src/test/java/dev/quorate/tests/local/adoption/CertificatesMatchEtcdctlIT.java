@@ -328,7 +328,7 @@ class CertificatesMatchEtcdctlIT {
                 Optional.of(ca),
                 Optional.of(client),
                 Optional.empty(),
-                AdoptedAccess.Installation.OTHER);
+                AdoptedAccess.InstallationKind.OTHER);
     }
 
     /// @param middle null for a chain without an intermediate CA

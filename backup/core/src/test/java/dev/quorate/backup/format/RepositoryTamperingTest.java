@@ -407,7 +407,7 @@ class RepositoryTamperingTest {
                                         Optional.empty(),
                                         Optional.empty(),
                                         Optional.empty(),
-                                        AdoptedAccess.Installation.OTHER),
+                                        AdoptedAccess.InstallationKind.OTHER),
                                 SpecReader.defaults().policies(),
                                 ClusterSpec.ReplacementSettings.OFF)
                         .withEscrow(AgeTestKeys.RECIPIENTS.texts());

@@ -17,7 +17,7 @@ import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.spec.AdoptedAccess;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.RancherServer;
@@ -57,7 +57,7 @@ public final class ControlPlaneBackup {
 
     private static boolean hasFiles(AdoptedSpec spec) {
         AdoptedAccess access = spec.access();
-        return access.installation() == Installation.KUBEADM || access.rancher().isPresent();
+        return access.installation() == InstallationKind.KUBEADM || access.rancher().isPresent();
     }
 
     /// Says what a total loss would cost, if the files of a control plane are not saved.

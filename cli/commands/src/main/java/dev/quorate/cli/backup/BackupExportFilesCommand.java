@@ -3,7 +3,7 @@ package dev.quorate.cli.backup;
 import dev.quorate.Text;
 import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.app.host.HostTrust;
-import dev.quorate.app.restore.NodePreparation;
+import dev.quorate.app.recovery.FileRebuild;
 import dev.quorate.cli.command.KitInput;
 import dev.quorate.cli.host.HostKeyPrompt;
 import dev.quorate.cli.option.ConfirmOptions;
@@ -14,7 +14,7 @@ import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.codec.SshFormat;
-import dev.quorate.restore.kubeadm.FileReview;
+import dev.quorate.nodes.kubeadm.NodePreparation;
 
 import org.jspecify.annotations.Nullable;
 
@@ -100,7 +100,7 @@ public final class BackupExportFilesCommand extends RepositoryCommand {
 
     private int prepare(String target) throws IOException, InterruptedException {
         InstantSource clock = services().clock();
-        FileReview.Choice choice = files.choice(clock.instant(), spec.commandLine());
+        FileRebuild.Choice choice = files.choice(clock.instant(), spec.commandLine());
         if (target.equals(LOCAL) && sshKey != null) {
             throw usageError("--ssh-key cannot be used with --to-node local");
         }

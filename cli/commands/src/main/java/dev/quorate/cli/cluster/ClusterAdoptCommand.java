@@ -30,7 +30,7 @@ import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.AdoptedAccess;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.AgeRecipient;
@@ -306,8 +306,8 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         var kind =
                 installation == null
                         ? found.installation()
-                        : Stream.of(Installation.values())
-                                .filter(each -> each != Installation.STATEFULSET)
+                        : Stream.of(InstallationKind.values())
+                                .filter(each -> each != InstallationKind.STATEFULSET)
                                 .filter(each -> each.label().equals(installation))
                                 .findFirst()
                                 .orElseThrow(() ->

@@ -79,7 +79,7 @@ public final class DrRecoverQuorumCommand extends BaseCommand {
                         flow.planner(
                                 service, cluster, file, caller(), terminal, spec.commandLine())) {
 
-            QuorumRecovery recovery = services().quorumRecovery(cluster, planner, terminal);
+            QuorumRecovery recovery = services().quorumRecovery(planner);
             Wanted wanted = from == null ? Wanted.BEST : new Wanted.Named(from);
             QuorumRecovery.Consent consent =
                     consequence ->

@@ -1,7 +1,7 @@
 package dev.quorate.cli.restore;
 
+import dev.quorate.app.recovery.FileRebuild;
 import dev.quorate.cli.option.TimePoint;
-import dev.quorate.restore.kubeadm.FileReview;
 
 import org.jspecify.annotations.Nullable;
 
@@ -37,12 +37,12 @@ public final class NodeFileOptions {
     /// Returns the operator's decisions.
     ///
     /// @throws ParameterException if the time is invalid
-    public FileReview.Choice choice(Instant now, CommandLine commandLine) {
+    public FileRebuild.Choice choice(Instant now, CommandLine commandLine) {
         try {
             var time =
                     Optional.ofNullable(at)
                             .map(text -> TimePoint.parse(text, now, ZoneId.systemDefault()));
-            return new FileReview.Choice(time, Set.copyOf(accepted));
+            return new FileRebuild.Choice(time, Set.copyOf(accepted));
         } catch (IllegalArgumentException invalid) {
             throw new ParameterException(commandLine, "--files-at: " + invalid.getMessage());
         }

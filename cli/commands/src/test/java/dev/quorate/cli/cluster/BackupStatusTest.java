@@ -97,7 +97,7 @@ class BackupStatusTest {
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
-                        AdoptedAccess.Installation.OTHER,
+                        AdoptedAccess.InstallationKind.OTHER,
                         List.of());
         var recovery =
                 new BackupStatus(

@@ -55,7 +55,7 @@ class ClientConfigTest {
                                 Optional.empty(),
                                 Optional.empty(),
                                 Optional.empty(),
-                                AdoptedAccess.Installation.OTHER));
+                                AdoptedAccess.InstallationKind.OTHER));
         var config = new ClientConfig("prod", urls, plain, Optional.empty(), "*:2379");
 
         assertThat(config.kubeApiserver())

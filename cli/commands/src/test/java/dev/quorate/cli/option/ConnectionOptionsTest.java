@@ -59,7 +59,7 @@ class ConnectionOptionsTest {
                         Optional.of(file),
                         Optional.of(new ClientCertificate(file, file)),
                         Optional.of(new Login("root", file)),
-                        AdoptedAccess.Installation.KUBEADM,
+                        AdoptedAccess.InstallationKind.KUBEADM,
                         List.of(AdoptedAccess.host("a", "a", Optional.of(SshTarget.of("a")))));
 
         assertThat(update(earlier)).isEqualTo(earlier);

@@ -95,7 +95,7 @@ class ClusterCollectorTest {
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
-                        AdoptedAccess.Installation.OTHER,
+                        AdoptedAccess.InstallationKind.OTHER,
                         List.of());
         var spec =
                 new AdoptedSpec(
@@ -256,7 +256,7 @@ class ClusterCollectorTest {
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
-                        AdoptedAccess.Installation.OTHER);
+                        AdoptedAccess.InstallationKind.OTHER);
         collector.observed(
                 new AdoptedSpec(
                         "dev",

@@ -7,7 +7,7 @@ import dev.quorate.Text;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.AdoptedAccess.Login;
 
 import java.net.URI;
@@ -150,7 +150,11 @@ public final class ConnectionSettings {
         AdoptedAccess spec =
                 earlier.orElse(
                                 new AdoptedAccess(
-                                        endpoints, ca, Optional.empty(), login, Installation.OTHER))
+                                        endpoints,
+                                        ca,
+                                        Optional.empty(),
+                                        login,
+                                        InstallationKind.OTHER))
                         .withEndpoints(endpoints)
                         .withCredentials(
                                 ca,

@@ -7,7 +7,7 @@ import dev.quorate.certs.Tls;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.NodeLayout;
 import dev.quorate.net.Urls;
 import dev.quorate.restore.adopted.ServerSettings;
@@ -50,7 +50,10 @@ final class DiscoveredSpec {
     }
 
     EtcdDiscovery.Found derive(
-            Installation installation, Optional<String> unit, NodeLayout layout, String source) {
+            InstallationKind installation,
+            Optional<String> unit,
+            NodeLayout layout,
+            String source) {
         var listening = settings.urls("listen-client-urls");
         if (listening.isEmpty()) {
             throw AdoptionErrors.badInput(

@@ -9,7 +9,7 @@ import dev.quorate.Remedy;
 import dev.quorate.ShellText;
 import dev.quorate.Text;
 import dev.quorate.manager.spec.AdoptedAccess;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.NodeLayout;
 import dev.quorate.manager.spec.RancherServer;
 import dev.quorate.net.Urls;
@@ -144,7 +144,7 @@ public final class EtcdDiscovery {
     /// Returns the k3s or RKE2 server whose data or snapshots include one of the paths. It need not
     /// be running.
     public Optional<RancherServer> serverOf(List<Path> paths) {
-        for (Installation installation : List.of(Installation.RKE2, Installation.K3S)) {
+        for (InstallationKind installation : List.of(InstallationKind.RKE2, InstallationKind.K3S)) {
             try {
                 RancherServer server = new RancherDiscovery(files, root, installation).server();
                 Path data = RunningEtcd.below(root, server.directory().resolve("db"));
@@ -165,25 +165,27 @@ public final class EtcdDiscovery {
         var settings = process.settings();
         var certificate = settings.get("cert-file").orElse("");
         var unit = process.unit();
-        Installation installation;
+        InstallationKind installation;
         if (certificate.contains("/rancher/rke2/")
                 || certificate.endsWith("/server/tls/etcd/server-client.crt")) {
-            installation = Installation.RKE2;
+            installation = InstallationKind.RKE2;
         } else if (certificate.startsWith("/etc/ssl/etcd/ssl/")) {
-            installation = Installation.KUBESPRAY;
+            installation = InstallationKind.KUBESPRAY;
         } else if (certificate.matches("/etc/kubernetes/(pki|ssl)/etcd/server\\.crt")) {
-            installation = Installation.KUBEADM;
+            installation = InstallationKind.KUBEADM;
         } else if (process.command().getFirst().equals("/usr/bin/etcd")
                 && files.isVisible(root.resolve(DEBIAN_DEFAULTS))) {
-            installation = Installation.DEBIAN;
+            installation = InstallationKind.DEBIAN;
         } else {
-            installation = unit.isPresent() ? Installation.SYSTEMD : Installation.OTHER;
+            installation = unit.isPresent() ? InstallationKind.SYSTEMD : InstallationKind.OTHER;
         }
         var kind =
-                installation == Installation.OTHER ? "" : " (%s)".formatted(describe(installation));
+                installation == InstallationKind.OTHER
+                        ? ""
+                        : " (%s)".formatted(describe(installation));
         var discovered = new DiscoveredSpec(settings, files, process::hostPath);
         NodeLayout layout =
-                installation == Installation.RKE2
+                installation == InstallationKind.RKE2
                         ? new RancherDiscovery(files, root, installation).server().layout()
                         : discovered.layout(process.supervisor());
         return discovered.derive(
@@ -233,7 +235,7 @@ public final class EtcdDiscovery {
     }
 
     private Found fromKnownLocations(List<String> ignored) {
-        for (var installation : List.of(Installation.RKE2, Installation.K3S)) {
+        for (var installation : List.of(InstallationKind.RKE2, InstallationKind.K3S)) {
             RancherServer rancher = new RancherDiscovery(files, root, installation).server();
             String server = rancher.directory().toString().substring(1);
             if (exists(server + "/db/etcd/member")) {
@@ -281,9 +283,9 @@ public final class EtcdDiscovery {
         // Kubespray can leave both of the first two files; the manifest then belongs to the server.
         for (var location :
                 List.of(
-                        Map.entry("etc/kubernetes/manifests/etcd.yaml", Installation.KUBEADM),
-                        Map.entry("etc/etcd.env", Installation.KUBESPRAY),
-                        Map.entry(DEBIAN_DEFAULTS, Installation.DEBIAN))) {
+                        Map.entry("etc/kubernetes/manifests/etcd.yaml", InstallationKind.KUBEADM),
+                        Map.entry("etc/etcd.env", InstallationKind.KUBESPRAY),
+                        Map.entry(DEBIAN_DEFAULTS, InstallationKind.DEBIAN))) {
             if (exists(location.getKey())) {
                 var file = root.resolve(location.getKey());
                 try {
@@ -326,7 +328,7 @@ public final class EtcdDiscovery {
     /// @param layout finds the node's layout
     private Found fromFiles(
             ServerSettings settings,
-            Installation installation,
+            InstallationKind installation,
             String location,
             Function<DiscoveredSpec, NodeLayout> layout) {
         var discovered =
@@ -355,7 +357,7 @@ public final class EtcdDiscovery {
         }
     }
 
-    private static String describe(Installation installation) {
+    private static String describe(InstallationKind installation) {
         return switch (installation) {
             case KUBEADM -> "kubeadm static pod";
             case KUBESPRAY -> "Kubespray";

@@ -23,7 +23,8 @@ import java.util.regex.Pattern;
 /// it overwrites its arguments to hide the server token.
 ///
 /// A flag takes precedence over the configuration files, and those over a variable.
-record RancherDiscovery(MachineFiles files, Path root, AdoptedAccess.Installation installation) {
+record RancherDiscovery(
+        MachineFiles files, Path root, AdoptedAccess.InstallationKind installation) {
     /// In the order of precedence; see systemd.unit(5).
     private static final List<String> UNIT_DIRECTORIES =
             List.of("etc/systemd/system", "usr/local/lib/systemd/system", "usr/lib/systemd/system");
@@ -93,7 +94,7 @@ record RancherDiscovery(MachineFiles files, Path root, AdoptedAccess.Installatio
     /// Returns the port at which k3s servers join, if it is configured. RKE2's port cannot be
     /// changed.
     private Optional<Integer> joinPort(ServerSettings settings) {
-        if (installation != AdoptedAccess.Installation.K3S) {
+        if (installation != AdoptedAccess.InstallationKind.K3S) {
             return Optional.empty();
         }
         return settings.get("supervisor-port")

@@ -13,6 +13,8 @@ import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.recovery.InPlaceService;
+import dev.quorate.app.recovery.Installation;
+import dev.quorate.app.recovery.Installations;
 import dev.quorate.app.restore.RestorePreflight;
 import dev.quorate.app.restore.RestorePreflight.Depth;
 import dev.quorate.app.restore.RestorePreview;
@@ -30,7 +32,6 @@ import dev.quorate.restore.adopted.AdoptedSteps;
 import dev.quorate.restore.drill.RestoreReadiness;
 import dev.quorate.restore.drill.RestoreReadiness.Missing;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.statefulset.StatefulSetApi;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -51,6 +52,7 @@ public final class ReadinessService {
     private final Repositories repositories;
     private final Function<BackupScope, RestoreService> restores;
     private final ClusterBinaries binaries;
+    private final Installations installations;
     private final Map<String, String> variables;
 
     public ReadinessService(
@@ -58,11 +60,13 @@ public final class ReadinessService {
             Repositories repositories,
             Function<BackupScope, RestoreService> restores,
             ClusterBinaries binaries,
+            Installations installations,
             Map<String, String> variables) {
         this.inPlace = inPlace;
         this.repositories = repositories;
         this.restores = restores;
         this.binaries = binaries;
+        this.installations = installations;
         this.variables = variables;
     }
 
@@ -202,15 +206,12 @@ public final class ReadinessService {
             return Optional.empty();
         }
         AdoptedAccess access = adopted.spec().access();
-        if (access.statefulSet().isPresent()
-                && StatefulSetApi.isWithheld(access.statefulSet().get(), variables)) {
-            return Optional.of(
-                    new Missing(
-                            "this pod has no rights on the StatefulSet",
-                            Remedy.check(
-                                    "upgrade the Helm release with --reuse-values --set"
-                                            + " rbac.restoreStatefulSet=true"),
-                            true));
+        Optional<Installation> installation = installations.find(access);
+        if (installation.isPresent()) {
+            Optional<Missing> withheld = installation.get().missingSetUp(adopted, variables);
+            if (withheld.isPresent()) {
+                return withheld;
+            }
         }
         if (cluster.can(Capability.REPLACE_DATA)) {
             return Optional.empty();

@@ -6,6 +6,7 @@ import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.adoption.EtcdChecks;
 import dev.quorate.app.backup.ClaimService;
+import dev.quorate.app.recovery.Installations;
 import dev.quorate.app.rescue.CopiedDataReader;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.StoreOpener;
@@ -28,6 +29,7 @@ import java.util.random.RandomGenerator;
 public record Ports(
         ClusterConnector connector,
         Clusters.StatePort state,
+        Installations installations,
         StoreOpener stores,
         EtcdInstaller installer,
         RestoreTool restoreTool,
@@ -45,8 +47,10 @@ public record Ports(
     /// called.
     public static Ports system(Map<String, String> variables, InstantSource clock) {
         return new Ports(
-                ClusterConnector.system(clock).withNodes(new SystemNodes(variables, clock)),
+                ClusterConnector.system(clock)
+                        .withNodes(new InstalledNodes(Installations.PLUG_INS, variables, clock)),
                 root -> ManagerState.open(root),
+                Installations.PLUG_INS,
                 (address, settings) -> Stores.open(address, settings),
                 EtcdInstaller.on(Machine.current().withVariables(variables)),
                 (binaries, snapshot, input) ->

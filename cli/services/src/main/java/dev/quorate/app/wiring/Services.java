@@ -98,7 +98,6 @@ import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.PortChooser;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.ManagerState;
-import dev.quorate.restore.kubeadm.NodeFileAccess;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -300,7 +299,7 @@ public final class Services {
                 ports.connector(),
                 ports.stores(),
                 services.escrows(state),
-                nodeFiles(),
+                services.nodeFiles(),
                 services::copies,
                 services::splitBrainsWith);
     }
@@ -330,8 +329,9 @@ public final class Services {
         return new BackupService(clock(), scope, nodeFiles());
     }
 
-    private static NodeFileSource nodeFiles() {
-        return (cluster, host) -> new NodeFileAccess(cluster.node(host)).collect(cluster.spec());
+    private NodeFileSource nodeFiles() {
+        return (cluster, host) ->
+                ports.installations().require(cluster.spec().access()).collect(cluster, host);
     }
 
     public CaRotationService caRotation() {
@@ -409,7 +409,8 @@ public final class Services {
         var repositories = new Repositories(clusters, stores);
         return new InPlaceService(
                 clusters,
-                new InPlaceDrivers(changes(), specs(), repositories, variables),
+                new InPlaceDrivers(
+                        changes(), specs(), repositories, ports.installations(), variables),
                 new SourcePlanner(repositories, snapshotFiles(), this::restores),
                 repositories,
                 clusterBinaries(),
@@ -538,15 +539,19 @@ public final class Services {
         return new QuarantineService(clock());
     }
 
-    public QuorumRecovery quorumRecovery(
-            Cluster cluster, InPlacePlanner planner, ProgressListener progress) {
-        var starter = new QuorumStarter(changes(), members(), cluster, planner.nodes(), progress);
+    public QuorumRecovery quorumRecovery(InPlacePlanner planner) {
+        var starter = new QuorumStarter(changes(), members(), planner);
         return new QuorumRecovery(planner, starter);
     }
 
     public ReadinessService readiness() {
         return new ReadinessService(
-                inPlace(), repositories(), this::restores, clusterBinaries(), variables);
+                inPlace(),
+                repositories(),
+                this::restores,
+                clusterBinaries(),
+                ports.installations(),
+                variables);
     }
 
     public RestoreService restores(BackupScope scope) {

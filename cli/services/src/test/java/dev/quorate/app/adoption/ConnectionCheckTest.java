@@ -12,7 +12,7 @@ import dev.quorate.manager.etcd.proto.ResponseHeader;
 import dev.quorate.manager.etcd.proto.StatusResponse;
 import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.AdoptedAccess.Login;
 import dev.quorate.manager.spec.local.TestPorts;
 
@@ -84,14 +84,14 @@ class ConnectionCheckTest {
                         Optional.of(missing),
                         Optional.empty(),
                         Optional.empty(),
-                        Installation.OTHER);
+                        InstallationKind.OTHER);
         var withLogin =
                 new AdoptedAccess(
                         UNUSED,
                         Optional.empty(),
                         Optional.empty(),
                         Optional.of(new Login("root", directory)),
-                        Installation.OTHER);
+                        InstallationKind.OTHER);
         var code = ErrorCode.CREDENTIALS_INVALID;
 
         assertRefused(
@@ -160,7 +160,7 @@ class ConnectionCheckTest {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
-                Installation.OTHER);
+                InstallationKind.OTHER);
     }
 
     private static AdoptedAccess with(Path certificate, Path key) {
@@ -169,7 +169,7 @@ class ConnectionCheckTest {
                 Optional.empty(),
                 Optional.of(new ClientCertificate(certificate, key)),
                 Optional.empty(),
-                Installation.OTHER);
+                InstallationKind.OTHER);
     }
 
     private static void assertRefused(AdoptedAccess spec, ErrorCode code, String... texts) {

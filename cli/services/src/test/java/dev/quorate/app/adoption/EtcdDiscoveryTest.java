@@ -8,7 +8,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.NodeLayout;
 import dev.quorate.manager.spec.RancherServer;
 
@@ -102,7 +102,7 @@ class EtcdDiscoveryTest {
     void findsKubeadmByManifestAndByProcess() throws Exception {
         var command = installKubeadm();
         assertFinds(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 KUBEADM_PKI,
                 "ca.crt",
                 "healthcheck-client.crt",
@@ -113,7 +113,7 @@ class EtcdDiscoveryTest {
         process(813, "", "etcd grpc-proxy start");
         process(814, "", "kube-apiserver --etcd-servers=https://127.0.0.1:2379");
         assertFinds(
-                Installation.KUBEADM,
+                InstallationKind.KUBEADM,
                 KUBEADM_PKI,
                 "ca.crt",
                 "healthcheck-client.crt",
@@ -140,7 +140,7 @@ class EtcdDiscoveryTest {
                         .replace("PKI", KUBESPRAY_PKI);
         write("/etc/etcd.env", variables);
         assertFinds(
-                Installation.KUBESPRAY,
+                InstallationKind.KUBESPRAY,
                 KUBESPRAY_PKI,
                 "ca.pem",
                 "admin-n1.pem",
@@ -149,7 +149,7 @@ class EtcdDiscoveryTest {
         process(700, variables.replace("2379", "2383"), "/usr/local/bin/etcd");
         process(701, variables, "/usr/local/bin/etcd");
         assertFinds(
-                Installation.KUBESPRAY,
+                InstallationKind.KUBESPRAY,
                 KUBESPRAY_PKI,
                 "ca.pem",
                 "admin-n1.pem",
@@ -170,7 +170,7 @@ class EtcdDiscoveryTest {
 
         write(server + "db/etcd/member/snap/db", "");
         assertFinds(
-                Installation.K3S,
+                InstallationKind.K3S,
                 server + "tls/etcd/",
                 "server-ca.crt",
                 "client.crt",
@@ -182,7 +182,7 @@ class EtcdDiscoveryTest {
         var server = installRancher("rke2");
         write(server + "db/etcd/member/snap/db", "");
         assertFinds(
-                Installation.RKE2,
+                InstallationKind.RKE2,
                 server + "tls/etcd/",
                 "server-ca.crt",
                 "client.crt",
@@ -204,7 +204,7 @@ class EtcdDiscoveryTest {
                         .replace("TLS", server + "tls/etcd"));
         process(900, "", "etcd --config-file=" + server + "db/etcd/config");
         assertFinds(
-                Installation.RKE2,
+                InstallationKind.RKE2,
                 server + "tls/etcd/",
                 "server-ca.crt",
                 "client.crt",
@@ -274,7 +274,7 @@ class EtcdDiscoveryTest {
 
         process(300, "ETCD_NAME=n1", "/usr/bin/etcd");
         assertThat(discover().source()).isEqualTo("etcd process 300 (Debian package)");
-        assertThat(discover().spec().installation()).isEqualTo(Installation.DEBIAN);
+        assertThat(discover().spec().installation()).isEqualTo(InstallationKind.DEBIAN);
     }
 
     @Test
@@ -287,7 +287,7 @@ class EtcdDiscoveryTest {
                     + " --cert-file=/etc/etcd/tls/server.crt --key-file=/etc/etcd/tls/server.key"
                     + " --client-cert-auth");
 
-        assertFinds(Installation.OTHER, "/etc/etcd/tls/", "ca.crt", "server.crt", "server.key");
+        assertFinds(InstallationKind.OTHER, "/etc/etcd/tls/", "ca.crt", "server.crt", "server.key");
         assertThat(discover().notes()).singleElement().asString().contains("the server's is used");
     }
 
@@ -296,11 +296,11 @@ class EtcdDiscoveryTest {
         process(812, "SYSTEMD_EXEC_PID=812", "/opt/etcd --name a");
         write("/proc/812/status", "Name:\tetcd\nPPid:\t1\nUid:\t0\t0\t0\t0\n");
         write("/proc/812/cgroup", "0::/system.slice/system-store.slice/store@main.service\n");
-        assertThat(discover().spec().installation()).isEqualTo(Installation.SYSTEMD);
+        assertThat(discover().spec().installation()).isEqualTo(InstallationKind.SYSTEMD);
         assertThat(discover().spec().unit()).contains("store@main.service");
 
         write("/proc/812/environ", "SYSTEMD_EXEC_PID=81");
-        assertThat(discover().spec().installation()).isEqualTo(Installation.OTHER);
+        assertThat(discover().spec().installation()).isEqualTo(InstallationKind.OTHER);
         assertThat(discover().spec().unit()).isEmpty();
     }
 
@@ -339,7 +339,7 @@ class EtcdDiscoveryTest {
                                 found.spec().client(),
                                 Optional.of(
                                         new AdoptedAccess.Login("root", work.resolve("password"))),
-                                Installation.KUBEADM));
+                                InstallationKind.KUBEADM));
         assertThat(resolved.source()).contains(found.source() + ", ETCDCTL_PASSWORD");
     }
 
@@ -391,7 +391,7 @@ class EtcdDiscoveryTest {
     }
 
     private void assertFinds(
-            Installation installation,
+            InstallationKind installation,
             String directory,
             String ca,
             String certificate,

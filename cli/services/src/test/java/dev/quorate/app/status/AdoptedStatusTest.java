@@ -29,7 +29,7 @@ import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Probes;
 import dev.quorate.manager.spec.AdoptedAccess;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.StatefulSetSpec;
@@ -74,7 +74,7 @@ class AdoptedStatusTest {
     private List<Integer> seeds = List.of(1, 2, 3);
     private List<Integer> hosts = List.of(1, 2, 3);
     private Optional<StatefulSetSpec> statefulSet = Optional.empty();
-    private Installation installation = Installation.KUBEADM;
+    private InstallationKind installation = InstallationKind.KUBEADM;
     private List<Usable> certificates = List.of();
     private Instant now = Instant.now();
     @AutoClose private Cluster cluster;
@@ -202,7 +202,7 @@ class AdoptedStatusTest {
 
     @ParameterizedTest
     @EnumSource(names = {"STATEFULSET", "K3S", "RKE2"})
-    void ownersThatManageMembershipKeepTheRunbook(Installation owner) throws Exception {
+    void ownersThatManageMembershipKeepTheRunbook(InstallationKind owner) throws Exception {
         installation = owner;
         observe();
         down.add(3);
@@ -213,7 +213,7 @@ class AdoptedStatusTest {
 
     @Test
     void daemonLeadsToTheStatusCommandForThePodsOfAStatefulSet() throws Exception {
-        installation = Installation.STATEFULSET;
+        installation = InstallationKind.STATEFULSET;
         statefulSet =
                 Optional.of(
                         new StatefulSetSpec(
@@ -272,7 +272,7 @@ class AdoptedStatusTest {
 
         assertThat(reasons()).containsExactly(Reason.JOIN_BLOCKED);
         assertThat(next()).containsExactly("quorate member promote m4 -c dev");
-        installation = Installation.DEBIAN;
+        installation = InstallationKind.DEBIAN;
         assertThat(conditions()).isEmpty();
     }
 
@@ -316,7 +316,7 @@ class AdoptedStatusTest {
         "DEBIAN, PEER, 2, CERTIFICATE_EXPIRING, the tool that issued it"
     })
     void namesTheOwnersRenewalCommand(
-            Installation owner, Kind kind, int days, Reason reason, String command)
+            InstallationKind owner, Kind kind, int days, Reason reason, String command)
             throws Exception {
         installation = owner;
         Duration left = Duration.ofDays(days);

@@ -75,7 +75,7 @@ public record OwnerRenewal(String cluster, AdoptedAccess access) {
                                 .orElseThrow()
                                 .certFile()
                                 .endsWith("healthcheck-client.crt");
-        if (access.installation() != AdoptedAccess.Installation.KUBEADM || !discovered) {
+        if (access.installation() != AdoptedAccess.InstallationKind.KUBEADM || !discovered) {
             return Optional.empty();
         }
         return Optional.of(kubeadm("etcd-healthcheck-client").comment("on each node"));

@@ -31,6 +31,19 @@ public interface InPlaceDriver extends AutoCloseable {
             List<String> steps,
             List<String> notes) {}
 
+    /// Records a replacement that the installation itself keeps track of, before anything is
+    /// planned.
+    ///
+    /// @param resuming whether the command may resume it. Any other must not record an unfinished
+    ///   replacement, because that would suspend the backups of members that serve.
+    default void catchUp(boolean resuming) throws IOException, InterruptedException {}
+
+    /// Returns the members of an adopted cluster that are not part of its quorum. They may have
+    /// data that the quorum lacks, because it may have started empty.
+    default List<String> outsideQuorum(ClusterView view) {
+        return List.of();
+    }
+
     /// Inspects the hosts. Changes nothing.
     DataReport report() throws IOException, InterruptedException;
 

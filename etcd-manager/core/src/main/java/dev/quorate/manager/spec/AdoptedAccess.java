@@ -30,7 +30,7 @@ public record AdoptedAccess(
         Optional<Path> caFile,
         Optional<ClientCertificate> client,
         Optional<Login> login,
-        Installation installation,
+        InstallationKind installation,
         List<HostSpec> hosts,
         Optional<StatefulSetSpec> statefulSet,
         Optional<String> unit,
@@ -49,7 +49,7 @@ public record AdoptedAccess(
             Optional<Path> caFile,
             Optional<ClientCertificate> client,
             Optional<Login> login,
-            Installation installation,
+            InstallationKind installation,
             List<HostSpec> hosts,
             Optional<StatefulSetSpec> statefulSet,
             Optional<String> unit) {
@@ -71,7 +71,7 @@ public record AdoptedAccess(
             Optional<Path> caFile,
             Optional<ClientCertificate> client,
             Optional<Login> login,
-            Installation installation,
+            InstallationKind installation,
             List<HostSpec> hosts) {
         this(
                 endpoints,
@@ -90,7 +90,7 @@ public record AdoptedAccess(
             Optional<Path> caFile,
             Optional<ClientCertificate> client,
             Optional<Login> login,
-            Installation installation) {
+            InstallationKind installation) {
         this(endpoints, caFile, client, login, installation, List.of());
     }
 
@@ -130,7 +130,7 @@ public record AdoptedAccess(
     }
 
     /// @param service ignored unless systemd runs this installation
-    public AdoptedAccess withInstallation(Installation wanted, Optional<String> service) {
+    public AdoptedAccess withInstallation(InstallationKind wanted, Optional<String> service) {
         return new AdoptedAccess(
                 endpoints,
                 caFile,
@@ -138,7 +138,7 @@ public record AdoptedAccess(
                 login,
                 wanted,
                 hosts,
-                wanted == Installation.STATEFULSET ? statefulSet : Optional.empty(),
+                wanted == InstallationKind.STATEFULSET ? statefulSet : Optional.empty(),
                 wanted.usesSystemd() ? service : Optional.empty(),
                 layout);
     }
@@ -150,7 +150,7 @@ public record AdoptedAccess(
 
     /// Returns the server that runs etcd, if that is k3s or RKE2.
     public Optional<RancherServer> rancher() {
-        if (installation != Installation.K3S && installation != Installation.RKE2) {
+        if (installation != InstallationKind.K3S && installation != InstallationKind.RKE2) {
             return Optional.empty();
         }
         return Optional.of(new RancherServer(installation, layout));
@@ -160,8 +160,8 @@ public record AdoptedAccess(
     /// the unit unless it is known.
     public AdoptedAccess completedBy(AdoptedAccess found) {
         boolean lessSpecific =
-                found.installation == Installation.OTHER
-                        || (found.installation == Installation.SYSTEMD
+                found.installation == InstallationKind.OTHER
+                        || (found.installation == InstallationKind.SYSTEMD
                                 && installation.usesSystemd());
         return withInstallation(
                         lessSpecific ? installation : found.installation, unit.or(found::unit))
@@ -215,7 +215,7 @@ public record AdoptedAccess(
     /// Returns whether Quorate can replace the data of this installation, if the spec has its
     /// hosts.
     public boolean restorableOnHosts() {
-        return installation == Installation.KUBEADM || installation.usesSystemd();
+        return installation == InstallationKind.KUBEADM || installation.usesSystemd();
     }
 
     /// Returns whether Quorate replaces the data of this cluster over SSH.
@@ -246,7 +246,7 @@ public record AdoptedAccess(
     public record Login(String user, Path passwordFile) {}
 
     /// The software that installed etcd and owns its membership.
-    public enum Installation {
+    public enum InstallationKind {
         KUBEADM,
         KUBESPRAY,
         K3S,
@@ -293,7 +293,7 @@ public record AdoptedAccess(
 
     /// Returns the refusal of an operation that only a managed cluster supports.
     public OperatorException notManaged(String cluster) {
-        var owner = installation == Installation.OTHER ? "" : " (" + installation.label() + ")";
+        var owner = installation == InstallationKind.OTHER ? "" : " (" + installation.label() + ")";
         return ErrorCode.NOT_APPLICABLE.error(
                 "cluster \"%s\" is adopted: Quorate backs it up, but only its owner%s can do this"
                         .formatted(cluster, owner),

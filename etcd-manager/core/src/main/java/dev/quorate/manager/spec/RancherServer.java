@@ -3,9 +3,9 @@ package dev.quorate.manager.spec;
 import java.nio.file.Path;
 
 /// The unit and the files of a k3s or RKE2 server: as discovered, or else the product's defaults.
-public record RancherServer(AdoptedAccess.Installation installation, NodeLayout layout) {
+public record RancherServer(AdoptedAccess.InstallationKind installation, NodeLayout layout) {
     public boolean isK3s() {
-        return installation == AdoptedAccess.Installation.K3S;
+        return installation == AdoptedAccess.InstallationKind.K3S;
     }
 
     public String program() {

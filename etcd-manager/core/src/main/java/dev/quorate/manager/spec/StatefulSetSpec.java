@@ -1,5 +1,7 @@
 package dev.quorate.manager.spec;
 
+import dev.quorate.ShellText;
+
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -28,5 +30,16 @@ public record StatefulSetSpec(
     /// Returns `NAMESPACE/NAME`.
     public String label() {
         return namespace + "/" + name;
+    }
+
+    /// Returns the start of a kubectl command for the StatefulSet's namespace.
+    public String kubectl() {
+        return "kubectl%s%s -n %s"
+                .formatted(
+                        kubeconfig()
+                                .map(file -> " --kubeconfig " + ShellText.quoted(file.toString()))
+                                .orElse(""),
+                        context().map(name -> " --context " + ShellText.quoted(name)).orElse(""),
+                        namespace());
     }
 }

@@ -6,7 +6,7 @@ import dev.quorate.manager.node.NodeFacts;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.observe.NodeView.Activity;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.time.Duration;
@@ -39,7 +39,7 @@ public final class ModelNode {
 
     private final World world;
     private final Machine machine;
-    private final Installation installation;
+    private final InstallationKind installation;
     private final Optional<ModelPod> pod;
     private MemberFailure lastExit = MemberFailure.NONE;
     private final Set<Long> startedIds = new HashSet<>();
@@ -66,7 +66,7 @@ public final class ModelNode {
         PRESENT
     }
 
-    ModelNode(World world, Machine machine, Installation installation, List<String> flags) {
+    ModelNode(World world, Machine machine, InstallationKind installation, List<String> flags) {
         this.world = world;
         this.machine = machine;
         this.installation = installation;
@@ -76,7 +76,7 @@ public final class ModelNode {
         initialPeerUrl = Optional.of(configuredPeerUrl);
         machine.hasOwner = true;
         pod =
-                installation == Installation.STATEFULSET
+                installation == InstallationKind.STATEFULSET
                         ? Optional.of(new ModelPod(world, this))
                         : Optional.empty();
     }
@@ -97,7 +97,7 @@ public final class ModelNode {
     }
 
     boolean staticPod() {
-        return installation == Installation.KUBEADM;
+        return installation == InstallationKind.KUBEADM;
     }
 
     private boolean hasProcess() {
@@ -143,7 +143,7 @@ public final class ModelNode {
 
     /// Debian's unit has `Restart=on-abnormal`, which covers only signals.
     private boolean givesUp() {
-        return installation == Installation.DEBIAN
+        return installation == InstallationKind.DEBIAN
                 && !machine.facts().failure().equals(MemberFailure.NONE);
     }
 

@@ -3,7 +3,7 @@ package dev.quorate.manager.simulation;
 import dev.quorate.manager.etcd.Etcd.ChangeOutcome;
 import dev.quorate.manager.etcd.Etcd.MembershipChange;
 import dev.quorate.manager.simulation.Entry.Change;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Duration;
@@ -26,12 +26,12 @@ public final class ModelOwner {
     public final ModelStatefulSet statefulSet = new ModelStatefulSet();
 
     private final World world;
-    private final Installation installation;
+    private final InstallationKind installation;
     private final int members;
     private final List<ModelNode> nodes = new ArrayList<>();
     private final NodeInvariants invariants;
 
-    ModelOwner(World world, Installation installation, int members) {
+    ModelOwner(World world, InstallationKind installation, int members) {
         this.world = world;
         this.installation = installation;
         this.members = members;
@@ -45,7 +45,7 @@ public final class ModelOwner {
     /// kubeadm lists the members that exist when a node joins, so its first node lists only itself.
     /// Units list all members, and keep the state `new`.
     private List<String> flags(int node) {
-        boolean kubeadm = installation == Installation.KUBEADM;
+        boolean kubeadm = installation == InstallationKind.KUBEADM;
         String peers =
                 IntStream.rangeClosed(1, kubeadm ? node : Math.max(node, members))
                         .mapToObj(peer -> name(peer) + "=" + peerUrl(peer))
@@ -61,13 +61,13 @@ public final class ModelOwner {
     }
 
     boolean hasPods() {
-        return installation == Installation.STATEFULSET;
+        return installation == InstallationKind.STATEFULSET;
     }
 
     void createCluster() {
         supervise();
         for (int node = 1; node <= members; node++) {
-            if (installation == Installation.KUBEADM && node > 1) {
+            if (installation == InstallationKind.KUBEADM && node > 1) {
                 settle();
                 addLearner(node);
                 node(node).start();

@@ -54,7 +54,7 @@ public final class ModelSite implements AutoCloseable {
     }
 
     /// Lets other software than Quorate create a cluster on the first hosts.
-    public ModelOwner install(AdoptedAccess.Installation installation, int members) {
+    public ModelOwner install(AdoptedAccess.InstallationKind installation, int members) {
         var owner = new ModelOwner(world, installation, members);
         owner.createCluster();
         return owner;

@@ -10,7 +10,7 @@ import dev.quorate.certs.CertificateRequest;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.AdoptedAccess.Login;
 
 import org.junit.jupiter.api.Test;
@@ -158,6 +158,6 @@ class LoginCheckTest {
         return new LoginCheck(
                 "prod",
                 new AdoptedAccess(
-                        endpoints, Optional.empty(), client, login, Installation.SYSTEMD));
+                        endpoints, Optional.empty(), client, login, InstallationKind.SYSTEMD));
     }
 }

@@ -20,7 +20,6 @@ import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
-import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.plan.model.Decision.Refuse;
@@ -35,11 +34,6 @@ import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.SnapshotRebuilder;
-import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
-import dev.quorate.restore.kubeadm.KubeadmNode;
-import dev.quorate.restore.node.Nodes;
-import dev.quorate.restore.statefulset.StatefulSetDriver;
-import dev.quorate.restore.statefulset.StatefulSetPods;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -49,62 +43,46 @@ import java.util.stream.Collectors;
 
 /// The cluster whose data one command replaces, as it was when the command began.
 ///
-/// @param nodes present if the driver consists of nodes that Quorate reaches over SSH
 /// @param found the record before it was compared with the hosts
 /// @param stored the spec in the state directory
-/// @param spec the spec of the new members, apart from the version
 /// @param version the etcd version that the members last ran
-/// @param renewing whether Quorate's expired certificate is renewed with those of stopped nodes
 /// @param view the observation from which the command plans
 record InPlaceCluster(
         Cluster handle,
         ReplacementOptions options,
         ProgressListener progress,
-        InPlaceDriver driver,
-        Optional<Nodes> nodes,
+        InPlaceTarget target,
         ClusterRecord found,
         ClusterRecord record,
         ClusterSpec stored,
-        ClusterSpec spec,
         EtcdVersion version,
-        boolean renewing,
         ClusterView view) {
-    /// Returns the pods, if the cluster is a StatefulSet.
-    Optional<StatefulSetPods> statefulSet() {
-        return driver instanceof StatefulSetDriver target
-                ? Optional.of(target.pods())
-                : Optional.empty();
+
+    InPlaceDriver driver() {
+        return target.driver();
+    }
+
+    /// Returns the spec of the new members, apart from the version.
+    ClusterSpec spec() {
+        return target.spec();
+    }
+
+    FileRebuild files() {
+        return target.files();
+    }
+
+    Optional<MemberBlocks> blocks() {
+        return target.blocks();
     }
 
     InPlaceCluster withRecord(ClusterRecord updated) {
         return new InPlaceCluster(
-                handle, options, progress, driver, nodes, found, updated, stored, spec, version,
-                renewing, view);
-    }
-
-    /// Returns the rebuild of kubeadm nodes, if the driver has nodes.
-    Optional<ControlPlaneRebuild> rebuild() {
-        return nodes.flatMap(Nodes::rebuild);
-    }
-
-    /// Plans the files of kubeadm nodes; see [ControlPlaneRebuild#plan].
-    List<String> planFiles(ControlPlaneRebuild.DataTime point)
-            throws IOException, InterruptedException {
-        if (nodes.isEmpty()) {
-            return List.of();
-        }
-        return rebuild().orElseThrow().plan(nodes.get().usable(), point);
-    }
-
-    boolean rebuildsAllNodes() {
-        return nodes.isPresent()
-                && nodes.get().usable().stream()
-                        .allMatch(node -> node instanceof KubeadmNode at && at.empty());
+                handle, options, progress, target, found, updated, stored, version, view);
     }
 
     /// Corrects an error that says that nothing was changed.
     OperatorException withWrittenFiles(OperatorException failed) {
-        List<String> written = rebuild().map(ControlPlaneRebuild::written).orElse(List.of());
+        List<String> written = files().written();
         return written.isEmpty()
                 ? failed
                 : failed.withUnchanged(
@@ -129,7 +107,7 @@ record InPlaceCluster(
     /// Adds the hosts of a spec file, so that a request for other hosts does not resume this one.
     Request request(Request.Kind kind, String arguments) {
         var hosts =
-                spec.hosts().stream()
+                spec().hosts().stream()
                         .filter(host -> options.specFile().isPresent() && !host.draining())
                         .map(host -> " " + host.name() + "=" + host.peerUrl() + host.dataDir());
         return new Request(kind, arguments + hosts.collect(Collectors.joining()));
@@ -137,7 +115,7 @@ record InPlaceCluster(
 
     /// Observes the cluster at its stored addresses.
     ClusterView observe() throws IOException, InterruptedException {
-        return observe(handle, renewing);
+        return observe(handle, target.renewing());
     }
 
     /// Refuses invalid certificates first, because they make a running cluster look dead.
@@ -179,20 +157,7 @@ record InPlaceCluster(
             requireNoSilentMajority(view);
             return;
         }
-        var serving =
-                view.members().stream()
-                        .filter(MemberView::healthy)
-                        .map(at -> at.member().name())
-                        .toList();
-        var others =
-                nodes.stream()
-                        .flatMap(all -> all.usable().stream())
-                        .map(node -> node.member().name())
-                        .filter(name -> !serving.contains(name))
-                        .toList();
-        if (statefulSet().isPresent()) {
-            others = statefulSet().get().outsideQuorum(view);
-        }
+        List<String> others = driver().outsideQuorum(view);
         boolean named = from instanceof Wanted.Named(var member) && others.contains(member);
         if (!named && !lacksWritesOfAnyPod(others)) {
             throw refused(
@@ -205,7 +170,7 @@ record InPlaceCluster(
     /// Returns whether the responding members lack the writes on the volume of one of these pods.
     private boolean lacksWritesOfAnyPod(List<String> pods)
             throws IOException, InterruptedException {
-        if (statefulSet().isEmpty() || pods.isEmpty()) {
+        if (blocks().isEmpty() || pods.isEmpty()) {
             return false;
         }
         ClusterView seen = handle.observeWithHosts(Cluster.PROBE_TIMEOUT);
@@ -265,7 +230,7 @@ record InPlaceCluster(
     private void requireNoSilentMajority(ClusterView view)
             throws IOException, InterruptedException {
         if (!options.overrides().contains(SafetyCheck.SILENT_MEMBERS)) {
-            driver.running(view).requireNoHiddenQuorum(handle.name(), view);
+            driver().running(view).requireNoHiddenQuorum(handle.name(), view);
         }
     }
 
@@ -302,7 +267,7 @@ record InPlaceCluster(
                                 handle.clock().instant(),
                                 seen.raftTerm());
         try {
-            return driver.plan(incarnation, restored, seen);
+            return driver().plan(incarnation, restored, seen);
         } catch (OperatorException refused) {
             if (refused.code() == ErrorCode.HOST_UNREACHABLE
                     && options.specFile().isEmpty()
@@ -318,7 +283,7 @@ record InPlaceCluster(
     /// @param restored the etcd version that the new data needs
     List<String> specChanges(EtcdVersion restored, EtcdInstaller installer)
             throws IOException, InterruptedException {
-        if (!(spec instanceof ManagedSpec managed)) {
+        if (!(spec() instanceof ManagedSpec managed)) {
             return List.of();
         }
 
@@ -345,7 +310,8 @@ record InPlaceCluster(
                     "The members last ran etcd %s, so the spec is changed from %s to that version."
                             .formatted(version, managed.version()));
         }
-        var changes = SpecDiff.between(stored, spec).stream().map(SpecDiff.Change::field).toList();
+        var changes =
+                SpecDiff.between(stored, spec()).stream().map(SpecDiff.Change::field).toList();
         if (!changes.isEmpty()) {
             notes.add("These fields of the spec change: %s.".formatted(String.join(", ", changes)));
         }
@@ -368,6 +334,6 @@ record InPlaceCluster(
         if (options.fromCluster().isEmpty()) {
             return List.of();
         }
-        return source.exposureTo(new SettingsGate(handle.state()).recipients(spec));
+        return source.exposureTo(new SettingsGate(handle.state()).recipients(spec()));
     }
 }

@@ -32,8 +32,6 @@ import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.drill.RestoreReadiness;
-import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
-import dev.quorate.restore.node.Nodes;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.RevisionTime;
@@ -135,11 +133,6 @@ public final class InPlacePlanner implements Closeable {
         return registry;
     }
 
-    /// Returns the nodes of an adopted cluster.
-    public Optional<Nodes> nodes() {
-        return cluster.nodes();
-    }
-
     /// Inspects the hosts. The volumes of a StatefulSet are first read here, so they may show a
     /// replacement that the record lacks.
     private DataReport report() throws IOException, InterruptedException {
@@ -150,7 +143,7 @@ public final class InPlacePlanner implements Closeable {
         } catch (OperatorException refused) {
             throw RestoreReadiness.refute(cluster.handle(), refused);
         }
-        if (cluster.statefulSet().isPresent()
+        if (cluster.blocks().isPresent()
                 && DataReplacement.catchUp(
                         cluster.handle().state(), report, driver::report, Set.of())) {
             cluster = cluster.withRecord(cluster.handle().record());
@@ -335,7 +328,7 @@ public final class InPlacePlanner implements Closeable {
             RestoreReadiness.confirm(cluster.handle());
         }
 
-        notes.addAll(cluster.planFiles(ControlPlaneRebuild.DataTime.at(dataTime(request, data))));
+        notes.addAll(cluster.files().plan(FileRebuild.DataTime.at(dataTime(request, data))));
         new InPlaceNotes(cluster).onLastReplacement(request, data, report).ifPresent(notes::add);
 
         ReplacementWork work = work(request, data, layout);

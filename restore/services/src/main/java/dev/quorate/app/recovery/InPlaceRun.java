@@ -50,7 +50,6 @@ import dev.quorate.restore.Restorer;
 import dev.quorate.restore.ScratchSnapshot;
 import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.install.RestoreTool;
-import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.rebuild.AssumedLease;
 import dev.quorate.restore.verify.RestoreVerification;
@@ -147,7 +146,7 @@ public final class InPlaceRun {
     ///
     /// @throws OperatorException if files of a kubeadm node lack the operator's consent
     public void requireConsent() {
-        cluster.rebuild().ifPresent(ControlPlaneRebuild::requireConsent);
+        cluster.files().requireConsent();
     }
 
     /// Returns what the restore weakens: through its spec file, or because another cluster's
@@ -490,7 +489,7 @@ public final class InPlaceRun {
     /// Returns whether the outage began before this command, so that its length is unknown.
     private boolean wasDownBefore(Request request) {
         return cluster.restoring()
-                || cluster.rebuildsAllNodes()
+                || cluster.files().rebuildsAllNodes()
                 || request.kind() == Request.Kind.RECOVERY;
     }
 

@@ -152,7 +152,7 @@ final class InPlaceSafeguards {
 
     private MemberPreflight.Findings knownFaults(RestoreService.Plan source, ClusterView view)
             throws IOException, InterruptedException {
-        if (cluster.renewing()) {
+        if (cluster.target().renewing()) {
             // No etcd runs, and the rebuild of the nodes reports their certificates.
             return MemberPreflight.Findings.NONE;
         }

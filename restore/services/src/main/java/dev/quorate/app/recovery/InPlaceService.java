@@ -25,7 +25,6 @@ import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.drill.RestoreReadiness;
 import dev.quorate.restore.install.RestoreTool;
-import dev.quorate.restore.kubeadm.FileReview;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -114,7 +113,7 @@ public final class InPlaceService {
                         AgeIdentities.NONE,
                         List.of(),
                         HistoryChoice.NONE,
-                        new FileReview.Choice(Optional.empty(), Set.of()),
+                        new FileRebuild.Choice(Optional.empty(), Set.of()),
                         Set.of(),
                         Optional.empty(),
                         command,

@@ -4,7 +4,6 @@ import dev.quorate.OperatorException;
 import dev.quorate.app.cluster.ChangeResult;
 import dev.quorate.manager.replace.SourceChoice.Wanted;
 import dev.quorate.manager.spec.Capability;
-import dev.quorate.restore.statefulset.StatefulSetPods;
 
 import java.io.IOException;
 import java.util.List;
@@ -77,7 +76,7 @@ public final class QuorumRecovery {
                 return new QuorumRestored(restored.get());
             }
         }
-        Optional<StatefulSetPods> pods = planner.cluster().statefulSet();
+        Optional<MemberBlocks> pods = planner.cluster().blocks();
         if (pods.isPresent() && planner.recoversFromServedMembers(from)) {
             var blocker = new SurvivorBlocker(planner, pods.get(), from);
             if (dryRun) {
@@ -91,7 +90,7 @@ public final class QuorumRecovery {
 
     /// Adds the pods that stay blocked to the error of a declined or failed recovery.
     public OperatorException explain(OperatorException failed) throws InterruptedException {
-        Optional<StatefulSetPods> pods = planner.cluster().statefulSet();
+        Optional<MemberBlocks> pods = planner.cluster().blocks();
         if (pods.isEmpty()) {
             return failed;
         }

@@ -24,8 +24,6 @@ import dev.quorate.manager.plan.model.Rejection;
 import dev.quorate.manager.replace.DataReplacement.Observation;
 import dev.quorate.manager.state.JournalEntry.Outcome;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.restore.node.Nodes;
-import dev.quorate.restore.systemd.SystemdNode;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -41,22 +39,17 @@ public final class QuorumStarter {
     private final ChangeService changes;
     private final MemberService members;
     private final Cluster cluster;
-    private final Optional<Nodes> nodes;
+    private final Optional<MemberRestarts> restarts;
     private final ProgressListener progress;
 
-    /// @param nodes present for an adopted cluster, except for a StatefulSet. Kubernetes starts its
-    ///   pods, so there is only an election to wait for.
-    public QuorumStarter(
-            ChangeService changes,
-            MemberService members,
-            Cluster cluster,
-            Optional<Nodes> nodes,
-            ProgressListener progress) {
+    /// Members that have no [MemberRestarts] and are not managed start by themselves, so there is
+    /// only an election to wait for.
+    public QuorumStarter(ChangeService changes, MemberService members, InPlacePlanner planner) {
         this.changes = changes;
         this.members = members;
-        this.cluster = cluster;
-        this.nodes = nodes;
-        this.progress = progress;
+        this.cluster = planner.cluster().handle();
+        this.restarts = planner.cluster().target().restarts();
+        this.progress = planner.cluster().progress();
     }
 
     static boolean hasQuorum(ClusterView view) {
@@ -65,7 +58,7 @@ public final class QuorumStarter {
 
     /// Returns false if no member can be started, and too few are running to win an election.
     boolean mayHelp(ClusterView view) throws IOException, InterruptedException {
-        if (nodes.isPresent() && !nodes.get().restartable().isEmpty()) {
+        if (restarts.isPresent() && !restarts.get().restartable().isEmpty()) {
             return true;
         }
         return majorityMayRun(view) || view.hosts().stream().anyMatch(QuorumStarter::mayStart);
@@ -98,8 +91,10 @@ public final class QuorumStarter {
         if (hasQuorum(seen)) {
             return List.of();
         }
-        if (nodes.isPresent()) {
-            return nodes.get().restartable().stream().map(node -> node.member().name()).toList();
+        if (restarts.isPresent()) {
+            return restarts.get().restartable().stream()
+                    .map(MemberRestarts.Stopped::member)
+                    .toList();
         }
         if (seen.hosts().stream().noneMatch(QuorumStarter::mayStart)) {
             return List.of();
@@ -123,8 +118,8 @@ public final class QuorumStarter {
     Optional<ChangeResult> start(
             ClusterView seen, Observation observation, Caller caller, Timeouts timeouts)
             throws IOException, InterruptedException {
-        if (nodes.isPresent()) {
-            return startUnits(observation, caller, timeouts);
+        if (restarts.isPresent()) {
+            return restartStopped(observation, caller, timeouts);
         }
         var members = intactMembers(seen);
         var result = Optional.<ChangeResult>empty();
@@ -151,7 +146,7 @@ public final class QuorumStarter {
         }
     }
 
-    private Optional<ChangeResult> startUnits(
+    private Optional<ChangeResult> restartStopped(
             Observation observation, Caller caller, Timeouts timeouts)
             throws IOException, InterruptedException {
         try (var _ =
@@ -160,13 +155,13 @@ public final class QuorumStarter {
             var view = observation.take();
             var steps = new ArrayList<ChangeResult.Step>();
             var begun = Stopwatch.start(cluster.clock());
-            for (var node :
-                    hasQuorum(view) ? List.<SystemdNode>of() : nodes.orElseThrow().restartable()) {
-                node.restart();
-                progress.done("Started %s on node %s".formatted(node.etcd(), node.name()));
+            List<MemberRestarts.Stopped> stopped =
+                    hasQuorum(view) ? List.of() : restarts.orElseThrow().restartable();
+            for (MemberRestarts.Stopped node : stopped) {
+                progress.done(node.restart());
                 steps.add(
                         new ChangeResult.Step(
-                                "start " + node.member().name(),
+                                "start " + node.member(),
                                 "its data is intact",
                                 Outcome.DONE,
                                 null));

@@ -212,7 +212,7 @@ record RecoverySourceSelector(
             for (var copy : report.copiesOf(state.incarnation())) {
                 survivors.fetch(copy, bytes);
             }
-            if (cluster.statefulSet().isPresent()) {
+            if (cluster.blocks().isPresent()) {
                 survivors.separateBootstraps(from);
             }
             var members = survivors.lineage(state.incarnation());

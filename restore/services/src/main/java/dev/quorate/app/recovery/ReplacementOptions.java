@@ -9,7 +9,6 @@ import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.cluster.Timeouts;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.restore.kubeadm.FileReview;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,7 +34,7 @@ public record ReplacementOptions(
         AgeIdentities identities,
         List<String> trust,
         HistoryChoice history,
-        FileReview.Choice files,
+        FileRebuild.Choice files,
         Set<SafetyCheck> overrides,
         Optional<Path> specFile,
         String command,

@@ -14,7 +14,6 @@ import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.InPlace;
 import dev.quorate.manager.state.ClusterRecord.Request;
-import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -59,7 +58,7 @@ record Resumption(InPlaceCluster cluster, ClusterBinaries binaries, Stopwatch co
         var notes =
                 new ArrayList<>(
                         next == Phase.STAGE
-                                ? cluster.planFiles(ControlPlaneRebuild.DataTime.RESUMED)
+                                ? cluster.files().plan(FileRebuild.DataTime.RESUMED)
                                 : List.of());
         notes.addFirst(
                 "This resumes the restore that began at %s.%s"

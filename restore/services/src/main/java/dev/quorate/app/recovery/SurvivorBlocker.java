@@ -8,7 +8,6 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.SourceChoice.Wanted;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.restore.statefulset.StatefulSetPods;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -20,7 +19,7 @@ import java.util.List;
 ///
 /// Without quorum, all pods are blocked. Only a Job could tell which of them have data, and the
 /// empty ones would start serving as soon as no survivor answers them.
-record SurvivorBlocker(InPlacePlanner planner, StatefulSetPods pods, Wanted from) {
+record SurvivorBlocker(InPlacePlanner planner, MemberBlocks pods, Wanted from) {
     /// A prompt that took longer may have outlasted an election.
     private static final Duration OBSERVATION_AGE_MAX = Duration.ofSeconds(1);
 
@@ -90,11 +89,13 @@ record SurvivorBlocker(InPlacePlanner planner, StatefulSetPods pods, Wanted from
         if (!pods.mayHaveStartedEmpty(view) || !QuorumStarter.hasQuorum(view)) {
             planner.cluster().requireNoQuorum(view, from);
         }
-        return QuorumStarter.hasQuorum(view) ? pods.outsideQuorum(view) : pods.names();
+        return QuorumStarter.hasQuorum(view)
+                ? planner.cluster().driver().outsideQuorum(view)
+                : pods.names();
     }
 
     /// See [QuorumRecovery#explain].
-    static OperatorException explain(OperatorException failed, StatefulSetPods pods, String cluster)
+    static OperatorException explain(OperatorException failed, MemberBlocks pods, String cluster)
             throws InterruptedException {
         List<String> blocked;
         try {

@@ -197,7 +197,7 @@ final class Survivors implements Closeable {
         if (bootstraps.isEmpty()) {
             return false;
         }
-        int pods = cluster.statefulSet().orElseThrow().names().size();
+        int pods = cluster.blocks().orElseThrow().names().size();
         return bootstraps.size() > 1 || bootstraps.getFirst().mayBeRepeated(pods);
     }
 
@@ -337,7 +337,7 @@ final class Survivors implements Closeable {
         if (members.isEmpty()) {
             // The database is too damaged to list the members.
             int hosts =
-                    cluster.statefulSet()
+                    cluster.blocks()
                             .map(pods -> pods.names().size())
                             .orElse(cluster.stored().accessibleHosts().size());
             int expected = cluster.stored().desiredMembers().orElse(hosts);

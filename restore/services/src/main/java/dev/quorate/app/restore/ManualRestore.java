@@ -7,7 +7,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.spec.AdoptedAccess;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.restore.adopted.AdoptedSteps;
 
@@ -34,7 +34,7 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
         }
         AdoptedAccess external = cluster.spec().access();
         var name = cluster.name();
-        if (machine.pod() && external.installation() == Installation.OTHER) {
+        if (machine.pod() && external.installation() == InstallationKind.OTHER) {
             return Optional.of(new ManualRestore(List.of(), missingChartValues(name)));
         }
         if (!external.restorableOnHosts()) {
@@ -63,7 +63,7 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
                                                 .on(name)
                                                 .comment("how to restore it by hand")));
         var procedure =
-                external.installation() == Installation.KUBEADM
+                external.installation() == InstallationKind.KUBEADM
                         ? List.<String>of()
                         : after(refusal, cluster, restoreCommand, now).procedure();
         return Optional.of(

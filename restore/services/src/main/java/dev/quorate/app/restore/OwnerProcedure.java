@@ -5,7 +5,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.app.host.DataProcedure;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.spec.AdoptedAccess;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.NodeLayout;
 import dev.quorate.manager.spec.RancherServer;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -33,7 +33,7 @@ public record OwnerProcedure(AdoptedAccess spec, List<KnownMembers.Member> membe
         return new OwnerProcedure(spec, known.members(), at);
     }
 
-    Installation installation() {
+    InstallationKind installation() {
         return spec.installation();
     }
 
@@ -70,7 +70,7 @@ public record OwnerProcedure(AdoptedAccess spec, List<KnownMembers.Member> membe
     /// @param toFile the command that writes the snapshot file
     List<String> numbered(String cluster, String toFile) {
         var parameters = Map.<String, Object>of("owner", this, "name", cluster, "toFile", toFile);
-        return numbered(Templates.lines("manualRestore", parameters));
+        return numbered(Templates.RUNBOOK.lines("manualRestore", parameters));
     }
 
     /// Returns the numbered steps that reset k3s or RKE2 to a snapshot file. The cluster need not
@@ -95,7 +95,7 @@ public record OwnerProcedure(AdoptedAccess spec, List<KnownMembers.Member> membe
                                 toFile,
                                 "```"));
         steps.addAll(
-                Templates.lines(
+                Templates.RUNBOOK.lines(
                         "replaceData", Map.of("owner", new OwnerProcedure(spec, List.of(), at))));
         return numbered(steps);
     }
@@ -216,7 +216,7 @@ public record OwnerProcedure(AdoptedAccess spec, List<KnownMembers.Member> membe
 
     /// Returns the commands that install the snapshot file for a member.
     String install(KnownMembers.Member member) {
-        var copied = installation() == Installation.KUBEADM;
+        var copied = installation() == InstallationKind.KUBEADM;
         var tool = new DataProcedure.Tool(copied ? copiedTool() : tool(), copied);
         var flags =
                 List.of(

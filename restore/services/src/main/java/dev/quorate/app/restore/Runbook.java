@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 record Runbook(RunbookFacts facts) {
     /// Renders the disaster recovery runbook of one cluster in Markdown.
     static List<String> lines(RunbookFacts facts) {
-        return Templates.lines("runbook", Map.of("book", new Runbook(facts)));
+        return Templates.RUNBOOK.lines("runbook", Map.of("book", new Runbook(facts)));
     }
 
     String name() {

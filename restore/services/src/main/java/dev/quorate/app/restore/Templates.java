@@ -8,22 +8,28 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Renders the Markdown templates in `src/main/jte`.
-final class Templates {
-    private static final TemplateEngine ENGINE =
-            TemplateEngine.createPrecompiled(
-                    null,
-                    ContentType.Plain,
-                    Templates.class.getClassLoader(),
-                    Templates.class.getPackageName());
+/// Renders the Markdown templates in a module's `src/main/jte`.
+public final class Templates {
+    /// The templates of the runbook and of the procedures that errors print.
+    static final Templates RUNBOOK = new Templates(Templates.class);
 
-    private Templates() {}
+    private final TemplateEngine engine;
+
+    /// @param neighbor a class in the package into which the module's templates are compiled
+    public Templates(Class<?> neighbor) {
+        engine =
+                TemplateEngine.createPrecompiled(
+                        null,
+                        ContentType.Plain,
+                        neighbor.getClassLoader(),
+                        neighbor.getPackageName());
+    }
 
     /// Puts one empty line between blocks, because jte drops those next to a control structure. A
     /// paragraph is one line.
-    static List<String> lines(String template, Map<String, Object> parameters) {
+    public List<String> lines(String template, Map<String, Object> parameters) {
         var output = new StringOutput();
-        ENGINE.render(template + ".jte", parameters, output);
+        engine.render(template + ".jte", parameters, output);
         var source = output.toString().lines().filter(line -> !line.isEmpty()).toList();
         var lines = new ArrayList<String>();
         var code = false;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.spec.AdoptedAccess;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.NodeLayout;
@@ -29,7 +29,7 @@ class MemberRepairRunbookTest {
     /// cluster, and they end when its member is removed.
     @ParameterizedTest
     @EnumSource
-    void stopsEtcdBeforeItRemovesTheMember(Installation installation) {
+    void stopsEtcdBeforeItRemovesTheMember(InstallationKind installation) {
         var stop =
                 switch (installation) {
                     case KUBEADM -> "mv /etc/kubernetes/manifests/etcd.yaml";
@@ -58,7 +58,7 @@ class MemberRepairRunbookTest {
         Files.createDirectories(data.resolve("member"));
         Files.writeString(node.resolve("etcd.yaml"), "    - --data-dir=" + data + "\n");
         var commands =
-                runbook(Installation.KUBEADM)
+                runbook(InstallationKind.KUBEADM)
                         .replaceFirst("(?s).*```sh\n([^`]*)kubeadm reset\n```.*", "$1")
                         .replace("/etc/kubernetes", node.toString());
         assertThat(commands).startsWith("DATA=").doesNotContain("/var/lib");
@@ -83,7 +83,7 @@ class MemberRepairRunbookTest {
                                         Optional.of(Path.of("/fast disk")),
                                         Optional.empty()));
 
-        assertThat(runbook(Installation.OTHER, layout))
+        assertThat(runbook(InstallationKind.OTHER, layout))
                 .contains(
                         "systemctl stop k0scontroller",
                         "journalctl -u k0scontroller",
@@ -95,24 +95,24 @@ class MemberRepairRunbookTest {
 
     @Test
     void inventsNoUnitOrDirectory() {
-        assertThat(runbook(Installation.OTHER))
+        assertThat(runbook(InstallationKind.OTHER))
                 .contains("DATA=DATA_DIR")
                 .doesNotContain("systemctl", "journalctl", "/var/lib/etcd");
     }
 
     @Test
     void unblocksTheUnitUnderItsFullName() {
-        assertThat(runbook(Installation.DEBIAN))
+        assertThat(runbook(InstallationKind.DEBIAN))
                 .contains("/etcd.service.d/zz-quorate-restore.conf");
     }
 
-    private static String runbook(Installation installation) {
+    private static String runbook(InstallationKind installation) {
         return runbook(installation, NodeLayout.UNKNOWN);
     }
 
-    private static String runbook(Installation installation, NodeLayout layout) {
+    private static String runbook(InstallationKind installation, NodeLayout layout) {
         var statefulSet = Optional.<StatefulSetSpec>empty();
-        if (installation == Installation.STATEFULSET) {
+        if (installation == InstallationKind.STATEFULSET) {
             statefulSet =
                     Optional.of(
                             new StatefulSetSpec(

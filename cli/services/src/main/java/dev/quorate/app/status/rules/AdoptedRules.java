@@ -139,7 +139,7 @@ final class AdoptedRules {
     /// Reports the members that would make `kubeadm join` fail. `kubeadm join` checks the health of
     /// every member, and then adds a learner. etcd allows only one learner by default.
     static List<Condition> joinBlocked(ClusterFacts facts, AdoptedAccess access) {
-        boolean kubeadm = access.installation() == AdoptedAccess.Installation.KUBEADM;
+        boolean kubeadm = access.installation() == AdoptedAccess.InstallationKind.KUBEADM;
         if (!kubeadm || Availability.of(facts) != Availability.AVAILABLE) {
             return List.of();
         }

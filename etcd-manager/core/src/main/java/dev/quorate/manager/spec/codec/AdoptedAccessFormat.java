@@ -4,7 +4,7 @@ import static dev.quorate.manager.spec.codec.ValueType.text;
 
 import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedAccess.ClientCertificate;
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.AdoptedAccess.Login;
 import dev.quorate.manager.spec.NodeLayout;
 import dev.quorate.manager.spec.StatefulSetSpec;
@@ -36,12 +36,15 @@ final class AdoptedAccessFormat {
     private static final ValueType<String> USER =
             text(AdoptedAccessFormat::user, "use the name of an etcd user that has the root role")
                     .pattern("^[^:]+$");
-    private static final ValueType<Installation> INSTALLATION =
+    private static final ValueType<InstallationKind> INSTALLATION =
             ValueType.plain(
                     AdoptedAccessFormat::installation,
-                    Installation::label,
+                    InstallationKind::label,
                     "use kubeadm, kubespray, k3s, rke2, debian, systemd, statefulset or other",
-                    "enum: " + Stream.of(Installation.values()).map(Installation::label).toList());
+                    "enum: "
+                            + Stream.of(InstallationKind.values())
+                                    .map(InstallationKind::label)
+                                    .toList());
 
     private static final ValueType<String> OBJECT_NAME =
             matching("[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?", "a name as kubectl prints it");
@@ -100,11 +103,11 @@ final class AdoptedAccessFormat {
                         in, "has no effect on http endpoints", "use https endpoints, or remove it");
             }
             var named = section.mapping.has(in);
-            Installation kind;
+            InstallationKind kind;
             if (named && !installation.has(in)) {
-                kind = Installation.STATEFULSET;
+                kind = InstallationKind.STATEFULSET;
             } else if (unit.has(in) && !installation.has(in)) {
-                kind = Installation.SYSTEMD;
+                kind = InstallationKind.SYSTEMD;
             } else {
                 kind = installation.get(in);
             }
@@ -114,7 +117,7 @@ final class AdoptedAccessFormat {
                         "contradicts systemd.unit",
                         "use systemd, debian or kubespray, or remove systemd");
             }
-            if (named != (kind == Installation.STATEFULSET)) {
+            if (named != (kind == InstallationKind.STATEFULSET)) {
                 installation.refuse(
                         in,
                         named ? "contradicts statefulSet" : "needs statefulSet.name",
@@ -275,8 +278,8 @@ final class AdoptedAccessFormat {
         return Path.of(value.text());
     }
 
-    private static Installation installation(Scalar value) {
-        return Stream.of(Installation.values())
+    private static InstallationKind installation(Scalar value) {
+        return Stream.of(InstallationKind.values())
                 .filter(kind -> kind.label().equals(value.text()))
                 .findFirst()
                 .orElseThrow(() ->

@@ -2,7 +2,7 @@ package dev.quorate.manager.spec.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.spec.AdoptedAccess.Installation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.AdoptedSpec;
 
 import org.junit.jupiter.api.Test;
@@ -82,7 +82,7 @@ class AdoptedAccessTest {
         var external = ((AdoptedSpec) spec).access();
         var written = SpecWriter.yaml(spec);
 
-        assertThat(external.installation()).isEqualTo(Installation.STATEFULSET);
+        assertThat(external.installation()).isEqualTo(InstallationKind.STATEFULSET);
         assertThat(external.statefulSet().orElseThrow().label()).isEqualTo("default/etcd");
         assertThat(READER.read("prod.yaml", written, SpecOrigin.USER).orThrow()).isEqualTo(spec);
         assertThat(SpecSchema.accepts(written)).isTrue();

@@ -1,5 +1,0 @@
-/// Restores an adopted cluster in place on nodes that Quorate reaches over SSH.
-@NullMarked
-package dev.quorate.restore.node;
-
-import org.jspecify.annotations.NullMarked;

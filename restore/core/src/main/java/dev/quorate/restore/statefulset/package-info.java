@@ -1,5 +1,0 @@
-/// Restores the etcd of a StatefulSet in place, through the Kubernetes API.
-@NullMarked
-package dev.quorate.restore.statefulset;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// Reads, stops and starts the systemd unit that runs a member of an adopted cluster.
-@NullMarked
-package dev.quorate.restore.systemd;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/// Restores an adopted cluster in place on nodes that Quorate reaches over SSH.
+@NullMarked
+package dev.quorate.nodes;
+
+import org.jspecify.annotations.NullMarked;
