@@ -64,7 +64,7 @@ class HistorySimulationTest {
     @Test
     void detectsThatNotComparableIsTakenForEqual(@TempDir Path classes) throws Exception {
         var planted = new PlantedSource(classes);
-        planted.replace(RULES, "return duringFork() && !apart;", "return false;");
+        planted.replace(RULES, "return duringFork() && !alreadySeparated;", "return false;");
         Method search =
                 planted.load("backup|restore")
                         .loadClass(getClass().getName())
