@@ -182,7 +182,23 @@ public final class SnapshotBackup {
     }
 
     /// A backup whose manifest is in the store.
-    private record Stored(Manifest manifest, SnapshotCheck.Result check, Optional<Gap> mismatch) {}
+    ///
+    /// @param mismatch the archived revisions that the snapshot contradicts
+    private record Stored(Manifest manifest, SnapshotCheck.Result check, Optional<Gap> mismatch) {
+        Continuity continuity() {
+            return check.verdict().continuity();
+        }
+
+        /// Returns the lineages as they were before this backup.
+        Lineages earlierLineages() {
+            return check.evidence().lineages();
+        }
+
+        /// Returns whether the backup stays in its lineage, although nothing confirms the link.
+        boolean staysUnconfirmed() {
+            return continuity() instanceof Continuity.Unconfirmed && !continuity().opensLineage();
+        }
+    }
 
     /// @param lock the lock of the role `BACKUP`
     /// @param store the store address, for the record of the latest backup
@@ -474,50 +490,79 @@ public final class SnapshotBackup {
                 repository.location(manifest));
     }
 
+    /// Records what the new backup has shown about the cluster's history: in `cluster.json`, for
+    /// status, in the warnings and in the ledger.
     private void recordHistory(Stored stored, Path file, Attempt attempt)
             throws IOException, InterruptedException {
-        Manifest manifest = stored.manifest();
-        Continuity continuity = stored.check().verdict().continuity();
-        Lineages lineages = stored.check().evidence().lineages();
-        VerifyingKey trusted = attempt.signer().verifyingKey();
-
-        boolean named = manifest.lineage().equals(attempt.lineage()) && !attempt.minority();
-        if (!named && !repository.lineages(trusted).minority(manifest.lineage())) {
-            writeClusterManifest(manifest.lineage(), attempt);
+        if (clusterManifestIsOutdated(stored.manifest(), attempt)) {
+            writeClusterManifest(stored.manifest().lineage(), attempt);
         }
-
-        // Status must report a fork, a mismatch or a lost history without a daemon too.
-        boolean forked =
-                continuity.opensLineage()
-                        || attempt.minority()
-                        || lineages.manifests().stream()
-                                .anyMatch(lineage -> lineage.fork().isPresent());
-        boolean found =
-                (forked || stored.mismatch().isPresent())
-                        && !attempt.history().situation().watched();
-        boolean reportedLost =
-                HistoryLedger.findings(cluster.state()).flatMap(HistoryFindings::lost).isPresent();
-        if (found || manifest.lostHistory() || reportedLost || leavesLatestLineage(manifest)) {
+        if (statusIsOutdated(stored, attempt)) {
             refreshStatus(attempt);
         }
-        if (lineages.abandoned(manifest.lineage())) {
+        warnAboutHistory(stored, attempt);
+        recordInLedger(stored, file, attempt);
+    }
+
+    /// Returns whether `cluster.json` has yet to name the lineage of the backup. It never names the
+    /// lineage of a minority.
+    private boolean clusterManifestIsOutdated(Manifest backup, Attempt attempt) throws IOException {
+        if (backup.lineage().equals(attempt.lineage()) && !attempt.minority()) {
+            // Step 3 has already handled this lineage.
+            return false;
+        }
+        Lineages lineages = repository.lineages(attempt.signer().verifyingKey());
+        return !lineages.minority(backup.lineage());
+    }
+
+    /// Returns whether the backup may change what status says about the history. Status must report
+    /// a fork, a mismatch or a lost history without a daemon too.
+    private boolean statusIsOutdated(Stored stored, Attempt attempt) throws IOException {
+        if (statusReportsLostHistory() || stored.manifest().lostHistory()) {
+            return true;
+        }
+        // An archiver that follows the lineage compares the snapshot, and reports these itself.
+        if (!attempt.history().situation().watched()
+                && (mayHaveBranches(stored, attempt) || stored.mismatch().isPresent())) {
+            return true;
+        }
+        return leavesLatestLineage(stored.manifest());
+    }
+
+    private boolean statusReportsLostHistory() throws IOException {
+        return HistoryLedger.findings(cluster.state()).flatMap(HistoryFindings::lost).isPresent();
+    }
+
+    /// Returns whether the backup starts a lineage or is from a minority, or the store has a fork.
+    private static boolean mayHaveBranches(Stored stored, Attempt attempt) {
+        return stored.continuity().opensLineage()
+                || attempt.minority()
+                || stored.earlierLineages().manifests().stream()
+                        .anyMatch(lineage -> lineage.fork().isPresent());
+    }
+
+    private static void warnAboutHistory(Stored stored, Attempt attempt) {
+        LineageId lineage = stored.manifest().lineage();
+        if (stored.earlierLineages().abandoned(lineage)) {
             attempt.warnings()
                     .add(
                             "an operator has chosen another branch of the backups, so a restore"
                                     + " uses this backup only with --branch "
-                                    + manifest.lineage());
+                                    + lineage);
         }
         stored.mismatch()
                 .ifPresent(gap -> attempt.warnings().add(HistoryFindings.Mismatch.of(gap).text()));
+    }
 
+    private void recordInLedger(Stored stored, Path file, Attempt attempt)
+            throws IOException, InterruptedException {
         attempt.ledger()
-                .recordBackup(cluster, repository, manifest, file)
+                .recordBackup(cluster, repository, stored.manifest(), file)
                 .map(Warning::text)
                 .ifPresent(attempt.warnings()::add);
-        if (ownerMayRestore()
-                && continuity instanceof Continuity.Unconfirmed
-                && !continuity.opensLineage()) {
-            attempt.ledger().recordUnconfirmed(manifest, stored.check().evidence());
+        // The owner may have restored the cluster since the last backup, and nothing shows it.
+        if (ownerMayRestore() && stored.staysUnconfirmed()) {
+            attempt.ledger().recordUnconfirmed(stored.manifest(), stored.check().evidence());
         }
     }
 
