@@ -24,7 +24,15 @@ import java.util.stream.Stream;
 /// Finds the last deletion of a key, searching from newest to oldest: in the archive and, where it
 /// has a gap, in the history that snapshots contain. The search stops at a range that could hide a
 /// later deletion, because continuing would restore an older value than the one deleted.
-record DeleteSearch(RestorableCatalog catalog, LogSearch log, SnapshotHistorySearch bases) {
+///
+/// The [Timeline] divides each lineage into parts, and each kind of part has its own search:
+///
+/// - The archive has the changes, including the deletions.
+/// - A snapshot has the key's *generations*. As in etcd, a generation lasts from a creation of the
+///   key to its deletion.
+/// - A gap has neither. The search continues past it only if a generation spans the gap.
+record DeleteSearch(
+        RestorableCatalog catalog, LogSearch log, SnapshotHistorySearch snapshotSearch) {
     sealed interface Answer {}
 
     /// @param time the time of the deletion; empty if it was found only in a snapshot
@@ -39,6 +47,8 @@ record DeleteSearch(RestorableCatalog catalog, LogSearch log, SnapshotHistorySea
     record Undetermined(String why, Optional<NearestPoint> before, Optional<NearestPoint> after)
             implements Answer {}
 
+    /// Returns the last deletion, or why it cannot be determined.
+    ///
     /// @param until ignores deletions after this time
     /// @return empty if the key was certainly not deleted
     Optional<Answer> find(byte[] key, Instant until) throws IOException, InterruptedException {
@@ -46,23 +56,23 @@ record DeleteSearch(RestorableCatalog catalog, LogSearch log, SnapshotHistorySea
                 Timeline.of(
                         catalog.backups(),
                         catalog.log(),
-                        bases.origins(),
+                        snapshotSearch.origins(),
                         catalog.trusted().orElseThrow(),
                         Instant.now());
 
-        for (var lineage : catalog.withoutLost(begunBy(until))) {
-            var chapter =
+        for (var lineage : catalog.withoutLost(lineagesStartedBy(until))) {
+            var history =
                     timeline.lineageHistories().stream()
-                            .filter(of -> of.lineage().equals(lineage))
+                            .filter(each -> each.lineage().equals(lineage))
                             .findFirst();
             // A lineage without any writes also has no timeline entry.
-            if (chapter.isEmpty()) {
+            if (history.isEmpty()) {
                 if (catalog.usable(lineage).isEmpty()) {
                     return Optional.of(unusableLineage(lineage));
                 }
                 continue;
             }
-            var answer = new Walk(chapter.get(), key, until).back();
+            var answer = new LineageSearch(history.get(), key, until).findLast();
             if (answer.isPresent()) {
                 return answer;
             }
@@ -83,8 +93,8 @@ record DeleteSearch(RestorableCatalog catalog, LogSearch log, SnapshotHistorySea
 
     /// Returns the lineages that had started by the given time. Each started after the last write
     /// to its predecessor, so a gap at its start cannot hide an earlier deletion.
-    private List<LineageId> begunBy(Instant time) {
-        var lineages = catalog.lineageEnds();
+    private List<LineageId> lineagesStartedBy(Instant time) {
+        List<LineageEnd> lineages = catalog.lineageEnds();
         int newest = 0;
         while (newest + 1 < lineages.size() && lineages.get(newest + 1).until().isAfter(time)) {
             newest++;
@@ -92,36 +102,36 @@ record DeleteSearch(RestorableCatalog catalog, LogSearch log, SnapshotHistorySea
         return lineages.stream().skip(newest).map(LineageEnd::lineage).toList();
     }
 
-    /// Searches one lineage backward.
-    private final class Walk {
-        private final Timeline.LineageHistory chapter;
+    /// Searches one lineage, from its newest part to its oldest.
+    private final class LineageSearch {
+        private final Timeline.LineageHistory history;
         private final LineageId lineage;
         private final byte[] key;
         private final Instant until;
         private final List<Manifest> snapshots;
 
-        /// Cached, because one large snapshot may cover several ranges.
-        private final Map<BackupId, List<Generation>> read = new HashMap<>();
+        /// A cache, because one large snapshot may cover several parts.
+        private final Map<BackupId, List<Generation>> generationsBySnapshot = new HashMap<>();
 
-        Walk(Timeline.LineageHistory chapter, byte[] key, Instant until) {
-            this.chapter = chapter;
-            this.lineage = chapter.lineage();
+        LineageSearch(Timeline.LineageHistory history, byte[] key, Instant until) {
+            this.history = history;
+            this.lineage = history.lineage();
             this.key = key;
             this.until = until;
             this.snapshots = catalog.usable(lineage).stream().map(Backup::manifest).toList();
         }
 
-        Optional<Answer> back() throws IOException, InterruptedException {
-            for (var stretch : chapter.ranges().reversed()) {
-                if (stretch.notBefore().isAfter(until)) {
+        Optional<Answer> findLast() throws IOException, InterruptedException {
+            for (var part : history.ranges().reversed()) {
+                if (part.notBefore().isAfter(until)) {
                     continue;
                 }
                 var answer =
-                        switch (stretch) {
-                            case TimelinePart.Logged logged -> inLog(logged);
+                        switch (part) {
+                            case TimelinePart.Logged logged -> searchArchive(logged);
                             case TimelinePart.Stored stored ->
-                                    inHistory(stored, lives(stored.snapshot()));
-                            case TimelinePart.Missing missing -> inGap(missing);
+                                    searchGenerations(stored, generationsIn(stored.snapshot()));
+                            case TimelinePart.Missing missing -> searchGap(missing);
                         };
                 if (answer.isPresent()) {
                     return answer;
@@ -130,88 +140,94 @@ record DeleteSearch(RestorableCatalog catalog, LogSearch log, SnapshotHistorySea
             return Optional.empty();
         }
 
-        private Optional<Answer> inLog(TimelinePart.Logged stretch) throws IOException {
+        private Optional<Answer> searchArchive(TimelinePart.Logged part) throws IOException {
             var newestFirst =
                     catalog.segments(lineage).stream()
                             .filter(entry ->
-                                    entry.last() >= stretch.first()
-                                            && entry.first() <= stretch.last())
+                                    entry.last() >= part.first() && entry.first() <= part.last())
                             .filter(entry -> !entry.segment().notBefore().isAfter(until))
                             .sorted(Comparator.comparingLong(Entry::last).reversed())
                             .toList();
             for (var segment : newestFirst) {
                 var found = log.lastDeletion(segment, new EncodedKey(key), until);
                 if (found.isPresent()) {
-                    var deleted = found.get();
-                    return Optional.of(
-                            deleted.notAfter().isAfter(until)
-                                    ? untimed(deleted)
-                                    : new Deletion(lineage, deleted.revision(), found));
+                    RevisionTime time = found.get();
+                    if (time.notAfter().isAfter(until)) {
+                        return Optional.of(uncertainTime(time));
+                    }
+                    return Optional.of(new Deletion(lineage, time.revision(), found));
                 }
             }
             return Optional.empty();
         }
 
-        private List<Generation> lives(Manifest snapshot) throws IOException, InterruptedException {
-            var known = read.get(snapshot.id());
-            if (known != null) {
-                return known;
+        private List<Generation> generationsIn(Manifest snapshot)
+                throws IOException, InterruptedException {
+            List<Generation> cached = generationsBySnapshot.get(snapshot.id());
+            if (cached != null) {
+                return cached;
             }
-            var lives = bases.generations(snapshot, key);
-            read.put(snapshot.id(), lives);
-            return lives;
+            List<Generation> generations = snapshotSearch.generations(snapshot, key);
+            generationsBySnapshot.put(snapshot.id(), generations);
+            return generations;
         }
 
-        private Optional<Answer> inHistory(TimelinePart stretch, List<Generation> lives) {
-            for (var life : lives.reversed()) {
-                long revision = life.deleted().orElse(0);
-                if (revision < stretch.first() || revision > stretch.last()) {
+        /// Returns the last deletion within a part, among the generations from a snapshot.
+        private Optional<Answer> searchGenerations(
+                TimelinePart part, List<Generation> generations) {
+            for (var generation : generations.reversed()) {
+                long revision = generation.deleted().orElse(0);
+                if (revision < part.first() || revision > part.last()) {
                     continue;
                 }
-                var made = made(revision, stretch);
-                if (!made.notBefore().isAfter(until)) {
-                    return Optional.of(
-                            made.notAfter().isAfter(until)
-                                    ? untimed(made)
-                                    : new Deletion(lineage, revision, Optional.empty()));
+                RevisionTime time = deletionTime(revision, part);
+                if (time.notBefore().isAfter(until)) {
+                    continue;
                 }
+                if (time.notAfter().isAfter(until)) {
+                    return Optional.of(uncertainTime(time));
+                }
+                return Optional.of(new Deletion(lineage, revision, Optional.empty()));
             }
             return Optional.empty();
         }
 
-        /// Narrows the time using later changes that were archived before the next snapshot.
-        private RevisionTime made(long revision, TimelinePart stretch) {
-            var made = chapter.timeBounds(revision, stretch);
+        /// Returns the time bounds of a deletion that only a snapshot has. Later changes that were
+        /// archived before the next snapshot narrow them.
+        private RevisionTime deletionTime(long revision, TimelinePart part) {
+            var bounds = history.timeBounds(revision, part);
             var notAfter =
                     catalog.segments(lineage).stream()
                             .filter(entry -> entry.last() >= revision)
                             .map(entry -> entry.segment().notAfter())
-                            .reduce(made.notAfter(), BinaryOperator.minBy(Instant::compareTo));
-            return new RevisionTime(revision, made.notBefore(), notAfter);
+                            .reduce(bounds.notAfter(), BinaryOperator.minBy(Instant::compareTo));
+            return new RevisionTime(revision, bounds.notBefore(), notAfter);
         }
 
-        private Undetermined untimed(RevisionTime deleted) {
+        /// Reports a deletion that may have happened before or after `until`.
+        private Undetermined uncertainTime(RevisionTime deleted) {
             return new Undetermined(
                     "it was deleted at revision %d, %s"
                             .formatted(deleted.revision(), TimeExplanation.between(deleted)),
-                    below(deleted.revision()),
-                    from(deleted.revision()));
+                    lastPointBefore(deleted.revision()),
+                    firstPointFrom(deleted.revision()));
         }
 
         /// Searches a gap. The next snapshot still shows whether the key existed throughout, or was
         /// deleted at the compaction revision.
-        private Optional<Answer> inGap(TimelinePart.Missing gap)
+        private Optional<Answer> searchGap(TimelinePart.Missing gap)
                 throws IOException, InterruptedException {
             var next =
                     snapshots.stream()
                             .filter(snapshot -> snapshot.revision() >= gap.last())
                             .findFirst();
             if (next.isPresent()) {
-                var lives = lives(next.get());
-                var found = inHistory(gap, lives);
+                List<Generation> generations = generationsIn(next.get());
+                var found = searchGenerations(gap, generations);
                 if (found.isPresent()
-                        || lives.stream()
-                                .anyMatch(life -> life.outlasts(gap.first(), gap.last()))) {
+                        || generations.stream()
+                                .anyMatch(generation ->
+                                        generation.outlasts(gap.first(), gap.last()))) {
                     return found;
                 }
             }
@@ -222,23 +238,25 @@ record DeleteSearch(RestorableCatalog catalog, LogSearch log, SnapshotHistorySea
                                             gap.first(),
                                             gap.last(),
                                             String.join("; ", gap.reasons())),
-                            below(gap.first()),
-                            from(gap.last())));
+                            lastPointBefore(gap.first()),
+                            firstPointFrom(gap.last())));
         }
 
-        private Optional<NearestPoint> below(long revision) {
-            return ranges().filter(range -> range.first() < revision)
+        private Optional<NearestPoint> lastPointBefore(long revision) {
+            return restorableRanges()
+                    .filter(range -> range.first() < revision)
                     .map(range -> point(range, Math.min(range.last(), revision - 1)))
                     .max(Comparator.comparingLong(NearestPoint::revision));
         }
 
-        private Optional<NearestPoint> from(long revision) {
-            return ranges().filter(range -> range.last() >= revision)
+        private Optional<NearestPoint> firstPointFrom(long revision) {
+            return restorableRanges()
+                    .filter(range -> range.last() >= revision)
                     .map(range -> point(range, Math.max(range.first(), revision)))
                     .min(Comparator.comparingLong(NearestPoint::revision));
         }
 
-        private Stream<Range> ranges() {
+        private Stream<Range> restorableRanges() {
             return catalog.window().ranges().stream()
                     .filter(range -> range.lineage().equals(lineage));
         }
