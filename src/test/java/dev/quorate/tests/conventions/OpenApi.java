@@ -43,7 +43,9 @@ import java.util.TreeMap;
 final class OpenApi {
     /// The schemas whose records have been renamed since their publication.
     private static final Map<String, String> PUBLISHED_NAMES =
-            Map.of("MissingRange", "RecoveryWindowMissingRange");
+            Map.of(
+                    "MissingRange", "RecoveryWindowMissingRange",
+                    "ScheduleInfoLastProblem", "ScheduleInfoProblem");
 
     private static final String CLUSTER = "/clusters/{name}";
     private static final Parameter FROM =

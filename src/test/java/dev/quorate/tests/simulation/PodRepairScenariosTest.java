@@ -142,8 +142,9 @@ class PodRepairScenariosTest {
         });
     }
 
-    private static Optional<NodeView.Problem> problem(String text) {
-        return Optional.of(new NodeView.Problem(ErrorCode.HOST_UNREACHABLE, text, Remedy.RETRY));
+    private static Optional<NodeView.NodeProblem> problem(String text) {
+        return Optional.of(
+                new NodeView.NodeProblem(ErrorCode.HOST_UNREACHABLE, text, Remedy.RETRY));
     }
 
     @Test

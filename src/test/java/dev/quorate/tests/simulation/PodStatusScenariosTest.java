@@ -107,7 +107,7 @@ class PodStatusScenariosTest {
         play(story -> {
             story.node(1).pod().volumeProblem =
                     Optional.of(
-                            new NodeView.Problem(
+                            new NodeView.NodeProblem(
                                     ErrorCode.HOST_UNREACHABLE, "ErrImagePull", Remedy.RETRY));
             PodStory.strike(story, Fault.CORRUPT_DATA);
 

@@ -14,7 +14,7 @@ import dev.quorate.manager.node.LogHeader;
 import dev.quorate.manager.node.NodeHosts;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.NodeView.Activity;
-import dev.quorate.manager.observe.NodeView.Problem;
+import dev.quorate.manager.observe.NodeView.NodeProblem;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
@@ -57,7 +57,7 @@ public final class PodHosts implements NodeHosts {
     private final InstantSource clock;
 
     /// The missing rights for each pod. Asking for them takes a request for each right.
-    private final Map<String, Optional<Problem>> denials = new ConcurrentHashMap<>();
+    private final Map<String, Optional<NodeProblem>> denials = new ConcurrentHashMap<>();
 
     /// The open connections, by their timeout.
     private final Map<Duration, StatefulSetApi> connections = new HashMap<>();

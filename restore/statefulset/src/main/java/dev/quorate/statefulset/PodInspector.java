@@ -7,8 +7,8 @@ import dev.quorate.manager.node.NodeFacts;
 import dev.quorate.manager.node.NodeHosts;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.NodeView.Activity;
+import dev.quorate.manager.observe.NodeView.NodeProblem;
 import dev.quorate.manager.observe.NodeView.PodView;
-import dev.quorate.manager.observe.NodeView.Problem;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.restore.adopted.NodeReport;
@@ -33,7 +33,7 @@ record PodInspector(
         PodVolumes volumes,
         Observer.Purpose purpose,
         Set<String> toStop,
-        Map<String, Optional<Problem>> denials,
+        Map<String, Optional<NodeProblem>> denials,
         InstantSource clock)
         implements NodeHosts.Inspector {
     @Override
@@ -50,7 +50,7 @@ record PodInspector(
         // A report needs no rights for a pod that it will not advise to repair.
         boolean needsRights =
                 purpose == Observer.Purpose.CHANGE || !responds || PodBlocks.hasBlock(pod);
-        Optional<Problem> denial = needsRights ? denial(template) : Optional.empty();
+        Optional<NodeProblem> denial = needsRights ? denial(template) : Optional.empty();
 
         Volume volume = Volume.SKIPPED;
         boolean next = isNextToStop(template, process);
@@ -63,7 +63,8 @@ record PodInspector(
             volume = volumes.ofPendingPod(template);
         }
 
-        Optional<Problem> obstacle = denial.or(() -> survey.unfit(template)).or(volume::obstacle);
+        Optional<NodeProblem> obstacle =
+                denial.or(() -> survey.unfit(template)).or(volume::obstacle);
         boolean survivor =
                 PodBlocks.hasBlock(pod)
                         && PodBlocks.annotation(pod, PodBlocks.SURVIVOR).isPresent();
@@ -121,7 +122,7 @@ record PodInspector(
         }
     }
 
-    private Optional<Problem> denial(EtcdPod template) throws InterruptedException {
+    private Optional<NodeProblem> denial(EtcdPod template) throws InterruptedException {
         if (!denials.containsKey(template.name())) {
             try {
                 new RestoreRights(survey.api(), survey.set())
@@ -131,7 +132,7 @@ record PodInspector(
                 if (refused.code() != ErrorCode.STATEFULSET_INVALID) {
                     throw refused;
                 }
-                denials.put(template.name(), Optional.of(Problem.of(refused)));
+                denials.put(template.name(), Optional.of(NodeProblem.of(refused)));
             }
         }
         return denials.getOrDefault(template.name(), Optional.empty());

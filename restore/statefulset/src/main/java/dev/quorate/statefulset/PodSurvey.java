@@ -6,7 +6,7 @@ import dev.quorate.manager.node.NodeFacts;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.NodeView;
-import dev.quorate.manager.observe.NodeView.Problem;
+import dev.quorate.manager.observe.NodeView.NodeProblem;
 import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
@@ -161,7 +161,7 @@ record PodSurvey(
     }
 
     /// Returns why a new member must not start in this pod now.
-    Optional<Problem> unfit(EtcdPod pod) {
+    Optional<NodeProblem> unfit(EtcdPod pod) {
         if (isSurplus(pod)) {
             return problem(
                     "it no longer has the replica " + pod.name(),
@@ -193,8 +193,8 @@ record PodSurvey(
         return Optional.empty();
     }
 
-    private Optional<Problem> problem(String reason, Remedy remedy) {
-        return Optional.of(Problem.of(api.refusal(reason, remedy)));
+    private Optional<NodeProblem> problem(String reason, Remedy remedy) {
+        return Optional.of(NodeProblem.of(api.refusal(reason, remedy)));
     }
 
     private int partition() {

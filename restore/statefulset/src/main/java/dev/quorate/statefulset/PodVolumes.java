@@ -4,8 +4,8 @@ import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.manager.observe.NodeView.NodeProblem;
 import dev.quorate.manager.observe.NodeView.PodView;
-import dev.quorate.manager.observe.NodeView.Problem;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.restore.adopted.NodeReport;
 
@@ -57,18 +57,18 @@ final class PodVolumes {
     /// The result of reading a volume.
     ///
     /// @param mayPass whether the problem may end once the pod is blocked, or with more time
-    record Volume(Optional<NodeReport.Data> data, Optional<Problem> problem, boolean mayPass) {
+    record Volume(Optional<NodeReport.Data> data, Optional<NodeProblem> problem, boolean mayPass) {
         static final Volume SKIPPED = new Volume(Optional.empty(), Optional.empty(), true);
 
-        static Volume unread(Problem problem) {
+        static Volume unread(NodeProblem problem) {
             return new Volume(Optional.empty(), Optional.of(problem), false);
         }
 
         static Volume notYet(OperatorException cause) {
-            return new Volume(Optional.empty(), Optional.of(Problem.of(cause)), true);
+            return new Volume(Optional.empty(), Optional.of(NodeProblem.of(cause)), true);
         }
 
-        Optional<Problem> obstacle() {
+        Optional<NodeProblem> obstacle() {
             return mayPass ? Optional.empty() : problem;
         }
     }
@@ -103,11 +103,12 @@ final class PodVolumes {
         } catch (OperatorException failed) {
             if (blocked && failed.code() == ErrorCode.HOST_UNREACHABLE) {
                 return Volume.unread(
-                        Problem.of(failed.withRemedy(failed.remedy().or(giveUpVolume(template)))));
+                        NodeProblem.of(
+                                failed.withRemedy(failed.remedy().or(giveUpVolume(template)))));
             }
             return deadline.expired() && !needed
                     ? Volume.notYet(failed)
-                    : Volume.unread(Problem.of(failed));
+                    : Volume.unread(NodeProblem.of(failed));
         }
     }
 

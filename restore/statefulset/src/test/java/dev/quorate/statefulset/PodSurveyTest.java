@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import dev.quorate.manager.node.NodeFacts;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.Membership;
-import dev.quorate.manager.observe.NodeView.Problem;
+import dev.quorate.manager.observe.NodeView.NodeProblem;
 import dev.quorate.manager.spec.StatefulSetSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.restore.kubernetes.KubeClient;
@@ -142,6 +142,6 @@ class PodSurveyTest {
                                 .formatted(generation, revision),
                         "command: [%s]".formatted(command));
 
-        assertThat(survey.unfit(pod(survey)).map(Problem::text).orElse("none")).contains(cause);
+        assertThat(survey.unfit(pod(survey)).map(NodeProblem::text).orElse("none")).contains(cause);
     }
 }

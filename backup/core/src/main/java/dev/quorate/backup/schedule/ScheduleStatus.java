@@ -28,7 +28,7 @@ public record ScheduleStatus(
         String waitingFor,
         @JsonProperty("deferredAt") Optional<Instant> deferredAt,
         @JsonProperty("lastSuccess") Optional<Success> lastSuccess,
-        Optional<Problem> problem) {
+        Optional<RunProblem> problem) {
     public static final int FORMAT = 1;
 
     public static final ScheduleStatus NEW =
@@ -60,7 +60,7 @@ public record ScheduleStatus(
     /// A failure or warning.
     ///
     /// @param remedy a suggested command; may be empty
-    public record Problem(Instant slot, Instant at, String text, Remedy remedy) {}
+    public record RunProblem(Instant slot, Instant at, String text, Remedy remedy) {}
 
     static ScheduleStatus withoutRuns(Instant completedSlot) {
         return new ScheduleStatus(
@@ -113,7 +113,7 @@ public record ScheduleStatus(
                 "",
                 Optional.empty(),
                 lastSuccess,
-                Optional.of(new Problem(slot, now, text, remedy)));
+                Optional.of(new RunProblem(slot, now, text, remedy)));
     }
 
     /// Records a failure. The slot will be retried.
@@ -127,7 +127,7 @@ public record ScheduleStatus(
                 "",
                 Optional.empty(),
                 lastSuccess,
-                Optional.of(new Problem(slot, now, text, remedy)));
+                Optional.of(new RunProblem(slot, now, text, remedy)));
     }
 
     /// Records a deferral for a transient reason.
@@ -149,7 +149,7 @@ public record ScheduleStatus(
         return Stream.of(
                         attempt.map(Attempt::startedAt),
                         lastSuccess.map(Success::endedAt),
-                        problem.map(Problem::at))
+                        problem.map(RunProblem::at))
                 .flatMap(Optional::stream)
                 .max(Comparator.naturalOrder());
     }

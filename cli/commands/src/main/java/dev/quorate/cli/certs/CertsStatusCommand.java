@@ -2,7 +2,7 @@ package dev.quorate.cli.certs;
 
 import dev.quorate.Text;
 import dev.quorate.app.certs.CertificateInfo;
-import dev.quorate.app.certs.CertificateInfo.Problem;
+import dev.quorate.app.certs.CertificateInfo.CertificateProblem;
 import dev.quorate.app.certs.CertificateService;
 import dev.quorate.app.certs.ServedCertificate;
 import dev.quorate.certs.CaRotation.Phase;
@@ -59,7 +59,7 @@ public final class CertsStatusCommand extends BaseCommand {
         try (var cluster = clusters().open(option.name)) {
             var report = services().certificates().status(cluster, deadline);
             terminal.print(report, output.format, this::printText);
-            List<Problem> problems = report.problems();
+            List<CertificateProblem> problems = report.problems();
             problems.forEach(problem ->
                     terminal.note(
                             (problem.critical() ? "error: " : "warning: ") + problem.message()));
@@ -74,11 +74,11 @@ public final class CertsStatusCommand extends BaseCommand {
                 terminal.next(phase.nextCommand(cluster.name()));
             }
             problems.stream()
-                    .map(Problem::remedy)
+                    .map(CertificateProblem::remedy)
                     .filter(remedy -> !remedy.isEmpty())
                     .distinct()
                     .forEach(terminal::next);
-            if (problems.stream().anyMatch(Problem::critical)) {
+            if (problems.stream().anyMatch(CertificateProblem::critical)) {
                 return ExitCode.CRITICAL;
             }
             return problems.isEmpty() && report.skippedHosts().isEmpty()

@@ -59,7 +59,8 @@ public record RepairOptIn(AdoptedCluster cluster) {
         var _ = MemberHosts.voters(view, cluster.name());
         for (HostView host : view.hosts()) {
             NodeView.Obstacles obstacles = host.requireNode().obstacles();
-            Optional<NodeView.Problem> problem = obstacles.otherOwner().or(obstacles::inspection);
+            Optional<NodeView.NodeProblem> problem =
+                    obstacles.otherOwner().or(obstacles::inspection);
             if (problem.isPresent()) {
                 throw problem.get()
                         .code()

@@ -25,14 +25,14 @@ public record ScheduleInfo(
         int failures,
         Optional<String> waitingFor,
         Optional<Success> lastSuccess,
-        Optional<Problem> problem,
+        Optional<LastProblem> problem,
         Optional<Pause> paused,
         List<Run> runs) {
     /// A successful run.
     public record Success(Instant slot, Instant startedAt, Instant endedAt, String note) {}
 
     /// The failure or warning of the last run.
-    public record Problem(Instant slot, Instant at, String text, Remedy remedy) {}
+    public record LastProblem(Instant slot, Instant at, String text, Remedy remedy) {}
 
     /// An operator's request to pause the schedule.
     public record Pause(String user, String reason, Instant since) {}
@@ -84,7 +84,8 @@ public record ScheduleInfo(
                                 new Success(
                                         run.slot(), run.startedAt(), run.endedAt(), run.message())),
                 status.problem()
-                        .map(run -> new Problem(run.slot(), run.at(), run.text(), run.remedy())),
+                        .map(run ->
+                                new LastProblem(run.slot(), run.at(), run.text(), run.remedy())),
                 schedule.pauseState()
                         .pause()
                         .map(pause -> new Pause(pause.user(), pause.reason(), pause.since())),

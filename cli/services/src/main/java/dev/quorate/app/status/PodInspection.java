@@ -7,7 +7,7 @@ import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
-import dev.quorate.manager.observe.NodeView.Problem;
+import dev.quorate.manager.observe.NodeView.NodeProblem;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.preview.PlanPreview;
@@ -27,9 +27,9 @@ record PodInspection(AdoptedCluster cluster) {
         try {
             view = cluster.withNodesForStatus(api);
         } catch (OperatorException | IOException failed) {
-            return new PodFacts.Unavailable(Problem.of(Errors.toOperatorException(failed)));
+            return new PodFacts.Unavailable(NodeProblem.of(Errors.toOperatorException(failed)));
         }
-        var obstacles = new HashMap<String, Problem>();
+        var obstacles = new HashMap<String, NodeProblem>();
         if (view.hosts().stream().allMatch(pod -> isFine(pod, view))) {
             return new PodFacts.Inspected(view, obstacles, Optional.empty());
         }
@@ -47,7 +47,7 @@ record PodInspection(AdoptedCluster cluster) {
                 && view.memberAt(pod.peerUrl()).filter(MemberView::healthy).isPresent();
     }
 
-    private Optional<Problem> obstacle(HostView pod, ClusterView view) throws IOException {
+    private Optional<NodeProblem> obstacle(HostView pod, ClusterView view) throws IOException {
         MemberId old =
                 view.memberAt(pod.peerUrl())
                         .filter(seen -> !seen.member().learner())
@@ -57,7 +57,8 @@ record PodInspection(AdoptedCluster cluster) {
         PlanPreview plan =
                 PlanPreview.of(cluster.spec(), view, cluster.history(replace, Map.of()), view.at());
         if (plan.end() instanceof Refuse refusal) {
-            return Optional.of(new Problem(refusal.code(), refusal.problem(), refusal.remedy()));
+            return Optional.of(
+                    new NodeProblem(refusal.code(), refusal.problem(), refusal.remedy()));
         }
         return Optional.empty();
     }

@@ -9,7 +9,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.NodeView;
-import dev.quorate.manager.observe.NodeView.Problem;
+import dev.quorate.manager.observe.NodeView.NodeProblem;
 import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -22,7 +22,7 @@ record JoinRequirements(String cluster, HostSpec host, NodeFacts facts, ClusterV
     private static final long LOG_BYTES = 3 * LogHeader.SEGMENT_BYTES;
 
     /// @param hasClientUrl whether the node advertises a client URL that this machine may use
-    Optional<Problem> firstUnmet(boolean hasClientUrl) {
+    Optional<NodeProblem> firstUnmet(boolean hasClientUrl) {
         return facts.pod()
                 .flatMap(NodeView.PodView::unfit)
                 .or(this::version)
@@ -33,9 +33,9 @@ record JoinRequirements(String cluster, HostSpec host, NodeFacts facts, ClusterV
                 .or(this::space);
     }
 
-    private Optional<Problem> unmet(ErrorCode code, String cause, Remedy remedy) {
+    private Optional<NodeProblem> unmet(ErrorCode code, String cause, Remedy remedy) {
         return Optional.of(
-                new Problem(
+                new NodeProblem(
                         code,
                         Text.printable(
                                 "a new member cannot join on %s %s: %s"
@@ -52,7 +52,7 @@ record JoinRequirements(String cluster, HostSpec host, NodeFacts facts, ClusterV
 
     /// Requires a tested etcd version, of the same minor version as the voters. A join with a
     /// [LogHeader] skips etcd's own comparison of the versions.
-    private Optional<Problem> version() {
+    private Optional<NodeProblem> version() {
         EtcdVersion version = facts.settings().setup().version();
         if (!version.known()) {
             return unmet(
@@ -80,7 +80,7 @@ record JoinRequirements(String cluster, HostSpec host, NodeFacts facts, ClusterV
         return Optional.empty();
     }
 
-    private Optional<Problem> peerUrl() {
+    private Optional<NodeProblem> peerUrl() {
         String url = facts.settings().peerUrl();
         if (url.equals("http://localhost:2380") && api.memberAt(url).isEmpty()) {
             return unmet(
@@ -94,7 +94,7 @@ record JoinRequirements(String cluster, HostSpec host, NodeFacts facts, ClusterV
         return Optional.empty();
     }
 
-    private Optional<Problem> observable(boolean hasClientUrl) {
+    private Optional<NodeProblem> observable(boolean hasClientUrl) {
         if (hasClientUrl) {
             return Optional.empty();
         }
@@ -104,7 +104,7 @@ record JoinRequirements(String cluster, HostSpec host, NodeFacts facts, ClusterV
                 byHand());
     }
 
-    private Optional<Problem> certificate() {
+    private Optional<NodeProblem> certificate() {
         if (facts.settings().peerCertificate().isEmpty()) {
             return Optional.empty();
         }
@@ -130,7 +130,7 @@ record JoinRequirements(String cluster, HostSpec host, NodeFacts facts, ClusterV
                 renew.then(Remedy.RETRY));
     }
 
-    private Optional<Problem> disk() {
+    private Optional<NodeProblem> disk() {
         if (facts.storage().writable() && facts.storage().data() != HostView.Data.UNREADABLE) {
             return Optional.empty();
         }
@@ -143,7 +143,7 @@ record JoinRequirements(String cluster, HostSpec host, NodeFacts facts, ClusterV
 
     /// Requires free space for the new member's data. The old data stays on the disk, in
     /// quarantine.
-    private Optional<Problem> space() {
+    private Optional<NodeProblem> space() {
         NodeFacts.Storage storage = facts.storage();
         long database =
                 api.answers().stream().mapToLong(ProbeResult.Answered::dbSize).max().orElse(0);

@@ -8,7 +8,7 @@ import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.MemberView.State;
-import dev.quorate.manager.observe.NodeView.Problem;
+import dev.quorate.manager.observe.NodeView.NodeProblem;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
@@ -36,7 +36,7 @@ final class NodeInspections {
     /// @param members the states according to etcd's API, just before the inspection
     record Inspection(
             Optional<NodeFacts> facts,
-            Optional<Problem> problem,
+            Optional<NodeProblem> problem,
             MemberFailure failure,
             Map<MemberId, State> members,
             long nanos) {}
@@ -77,7 +77,7 @@ final class NodeInspections {
                             members,
                             clock.nanos());
         } catch (OperatorException refused) {
-            inspection = failed(Problem.of(refused), members);
+            inspection = failed(NodeProblem.of(refused), members);
         } catch (IOException | InterruptedException failed) {
             if (failed instanceof InterruptedException) {
                 Thread.currentThread().interrupt();
@@ -85,14 +85,15 @@ final class NodeInspections {
             String text = "cannot inspect %s: %s".formatted(host.name(), failed.getMessage());
             inspection =
                     failed(
-                            new Problem(ErrorCode.HOST_INSPECTION_FAILED, text, Remedy.repeat()),
+                            new NodeProblem(
+                                    ErrorCode.HOST_INSPECTION_FAILED, text, Remedy.repeat()),
                             members);
         }
         last.put(host, inspection);
         return inspection;
     }
 
-    private Inspection failed(Problem problem, Map<MemberId, State> members) {
+    private Inspection failed(NodeProblem problem, Map<MemberId, State> members) {
         return new Inspection(
                 Optional.empty(), Optional.of(problem), MemberFailure.NONE, members, clock.nanos());
     }

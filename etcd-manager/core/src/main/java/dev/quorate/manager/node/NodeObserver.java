@@ -21,7 +21,7 @@ import dev.quorate.manager.observe.MemberUrls;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.NodeView;
-import dev.quorate.manager.observe.NodeView.Problem;
+import dev.quorate.manager.observe.NodeView.NodeProblem;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.observe.data.DataDiagnosis;
 import dev.quorate.manager.spec.AdoptedAccess;
@@ -126,7 +126,7 @@ public final class NodeObserver {
                             api,
                             records.of(host.name()),
                             separateCluster(facts, clientUrl, api));
-            Optional<Problem> join =
+            Optional<NodeProblem> join =
                     new JoinRequirements(state.name(), host, facts, api)
                             .firstUnmet(clientUrl.isPresent());
             var obstacles =
@@ -195,11 +195,11 @@ public final class NodeObserver {
         }
     }
 
-    private Optional<Problem> otherOwner(HostSpec host, NodeFacts facts) throws IOException {
+    private Optional<NodeProblem> otherOwner(HostSpec host, NodeFacts facts) throws IOException {
         Optional<String> owner = facts.settings().membershipOwner();
         if (owner.isPresent()) {
             return Optional.of(
-                    new Problem(
+                    new NodeProblem(
                             ErrorCode.NOT_APPLICABLE,
                             "%s manages the members of cluster \"%s\", according to %s %s"
                                     .formatted(
@@ -223,7 +223,7 @@ public final class NodeObserver {
                                     .toList());
             return Optional.empty();
         } catch (OperatorException refused) {
-            return Optional.of(Problem.of(refused));
+            return Optional.of(NodeProblem.of(refused));
         }
     }
 
@@ -280,7 +280,7 @@ public final class NodeObserver {
     }
 
     private static HostView uninspected(
-            HostSpec host, Problem problem, ClusterView api, NodeRecords records) {
+            HostSpec host, NodeProblem problem, ClusterView api, NodeRecords records) {
         Optional<MemberView> member = presumedMember(host, api, records);
         var node =
                 new NodeView(

@@ -90,9 +90,9 @@ public record NodeView(
     ///   command
     /// @param claimed whether a manager has claimed the node
     public record Obstacles(
-            Optional<Problem> inspection,
-            Optional<Problem> otherOwner,
-            Optional<Problem> join,
+            Optional<NodeProblem> inspection,
+            Optional<NodeProblem> otherOwner,
+            Optional<NodeProblem> join,
             boolean changing,
             boolean runsKubeadm,
             boolean claimed) {}
@@ -115,8 +115,8 @@ public record NodeView(
             Phase phase,
             String state,
             boolean volumeRead,
-            Optional<Problem> volumeProblem,
-            Optional<Problem> unfit,
+            Optional<NodeProblem> volumeProblem,
+            Optional<NodeProblem> unfit,
             boolean survivor,
             boolean stopHook,
             Optional<Duration> startMax,
@@ -171,10 +171,10 @@ public record NodeView(
         }
     }
 
-    /// An error as a value.
-    public record Problem(ErrorCode code, String text, Remedy remedy) {
-        public static Problem of(OperatorException error) {
-            return new Problem(error.code(), error.problem(), error.remedy());
+    /// Says why a node or a pod cannot be inspected or changed. It has the parts of an error.
+    public record NodeProblem(ErrorCode code, String text, Remedy remedy) {
+        public static NodeProblem of(OperatorException error) {
+            return new NodeProblem(error.code(), error.problem(), error.remedy());
         }
     }
 

@@ -120,7 +120,7 @@ record AdoptedPlanner(PlanContext context, AdoptedAccess access) {
                     Intent.Renew _,
                     Intent.Destroy _ ->
                     NodeChecks.refusal(
-                            NodeView.Problem.of(access.notManaged(context.spec().name())));
+                            NodeView.NodeProblem.of(access.notManaged(context.spec().name())));
         };
     }
 

@@ -34,7 +34,7 @@ record NodeChecks(PlanContext context) {
     private static final Pattern POD_URL =
             Pattern.compile(".*\\.svc(\\.cluster\\.local)?\\.?:\\d+");
 
-    static Refuse refusal(NodeView.Problem problem) {
+    static Refuse refusal(NodeView.NodeProblem problem) {
         return new Refuse(problem.code(), problem.text(), problem.remedy());
     }
 
@@ -205,7 +205,7 @@ record NodeChecks(PlanContext context) {
     static Optional<Refuse> uninspected(HostView host) {
         NodeView node = host.requireNode();
         // An unread volume is no obstacle before the block, which may be what frees it.
-        Optional<NodeView.Problem> volume =
+        Optional<NodeView.NodeProblem> volume =
                 node.blocked()
                         ? node.pod().flatMap(NodeView.PodView::volumeProblem)
                         : Optional.empty();
@@ -514,7 +514,7 @@ record NodeChecks(PlanContext context) {
                     case ManagedSpec _ ->
                             throw new IllegalStateException("a managed cluster has no nodes");
                 };
-        return refusal(NodeView.Problem.of(access.noHostFor(context.spec().name(), member)));
+        return refusal(NodeView.NodeProblem.of(access.noHostFor(context.spec().name(), member)));
     }
 
     /// Refuses if the nodes have different etcd versions. An image's tag need not be the exact

@@ -1,8 +1,8 @@
 package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.observe.NodeView.Activity;
+import dev.quorate.manager.observe.NodeView.NodeProblem;
 import dev.quorate.manager.observe.NodeView.PodView.Phase;
-import dev.quorate.manager.observe.NodeView.Problem;
 import dev.quorate.manager.simulation.Entry.Change;
 
 import java.time.Duration;
@@ -28,7 +28,7 @@ public final class ModelPod {
     public boolean survivor;
 
     public Optional<Duration> startMax = Optional.empty();
-    public Optional<Problem> volumeProblem = Optional.empty();
+    public Optional<NodeProblem> volumeProblem = Optional.empty();
 
     private final World world;
     private final ModelNode node;

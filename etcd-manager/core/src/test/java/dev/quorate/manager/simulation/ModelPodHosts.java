@@ -14,8 +14,8 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.observe.NodeView.Activity;
+import dev.quorate.manager.observe.NodeView.NodeProblem;
 import dev.quorate.manager.observe.NodeView.PodView;
-import dev.quorate.manager.observe.NodeView.Problem;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.simulation.ModelStatefulSet.Access;
 import dev.quorate.manager.spec.AdoptedAccess;
@@ -110,7 +110,7 @@ final class ModelPodHosts implements NodeHosts {
         boolean down = blocked || (phase == PodView.Phase.FAILING && !responds);
         boolean next = responds && toStop.contains(host.name()) && etcd.learners().isEmpty();
         boolean wanted = (down || next) && purpose != Observer.Purpose.MONITOR;
-        Optional<Problem> problem =
+        Optional<NodeProblem> problem =
                 wanted ? denial().or(() -> pod.volumeProblem) : Optional.empty();
         boolean read = wanted && problem.isEmpty();
         if (read) {
@@ -172,9 +172,9 @@ final class ModelPodHosts implements NodeHosts {
         return new NodeFacts.Log(log.writer(), log.lastIndex(), committed, false);
     }
 
-    private Optional<Problem> denial() {
+    private Optional<NodeProblem> denial() {
         return set.access == Access.NO_PATCH
-                ? Optional.of(Problem.of(missingRight()))
+                ? Optional.of(NodeProblem.of(missingRight()))
                 : Optional.empty();
     }
 
@@ -184,11 +184,11 @@ final class ModelPodHosts implements NodeHosts {
                 Remedy.check("grant these rights").then(Remedy.RETRY));
     }
 
-    private Optional<Problem> unfit(ModelNode node) {
+    private Optional<NodeProblem> unfit(ModelNode node) {
         if (isSurplus(node)) {
             String pod = node.pod().name();
             return Optional.of(
-                    Problem.of(
+                    NodeProblem.of(
                             refusal(
                                     "it no longer has the replica " + pod,
                                     PodView.release(ModelStatefulSet.KUBECTL, pod))));
@@ -196,7 +196,7 @@ final class ModelPodHosts implements NodeHosts {
         if (set.rollsOut) {
             Remedy pause = Remedy.shell(ModelStatefulSet.KUBECTL + " patch statefulset etcd");
             return Optional.of(
-                    Problem.of(refusal("a rollout is in progress", pause.then(Remedy.RETRY))));
+                    NodeProblem.of(refusal("a rollout is in progress", pause.then(Remedy.RETRY))));
         }
         return Optional.empty();
     }

@@ -2,7 +2,7 @@ package dev.quorate.app.certs;
 
 import dev.quorate.Subcommand;
 import dev.quorate.app.Clusters;
-import dev.quorate.app.certs.CertificateInfo.Problem;
+import dev.quorate.app.certs.CertificateInfo.CertificateProblem;
 import dev.quorate.certs.CertificateStatus.Kind;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.certs.RenewalPolicy;
@@ -33,7 +33,7 @@ final class AdoptedCertificates {
         certificates.addAll(CertificateValidity.read(cluster.spec(), cluster.pki(), view.at()));
 
         OwnerRenewal renewal = OwnerRenewal.of(cluster.spec());
-        var problems = new ArrayList<Problem>();
+        var problems = new ArrayList<CertificateProblem>();
         certificates.forEach(each -> expiry(each, renewal).ifPresent(problems::add));
         view.probes().values().stream()
                 .flatMap(probe -> probe.refusal().stream())
@@ -41,7 +41,7 @@ final class AdoptedCertificates {
                 .distinct()
                 .forEach(refusal ->
                         problems.add(
-                                new Problem(
+                                new CertificateProblem(
                                         true,
                                         refusal.reason(),
                                         Subcommand.CLUSTER_STATUS.on(cluster.name()))));
@@ -51,17 +51,17 @@ final class AdoptedCertificates {
                 problems);
     }
 
-    private static Optional<Problem> expiry(Usable certificate, OwnerRenewal renewal) {
+    private static Optional<CertificateProblem> expiry(Usable certificate, OwnerRenewal renewal) {
         if (certificate.invalid().isPresent()) {
             return Optional.of(
-                    new Problem(
+                    new CertificateProblem(
                             true,
                             certificate.label() + " " + certificate.invalid().get(),
                             renewal.remedy(certificate)));
         }
         if (certificate.verdict() == RenewalPolicy.Verdict.DUE) {
             return Optional.of(
-                    new Problem(
+                    new CertificateProblem(
                             false,
                             certificate.label() + " is due for renewal",
                             renewal.remedy(certificate)));

@@ -36,14 +36,14 @@ public record CertificateInfo(
     ///
     /// @param critical whether connections that use the certificate fail
     /// @param remedy empty if there is none
-    public record Problem(boolean critical, String message, Remedy remedy) {}
+    public record CertificateProblem(boolean critical, String message, Remedy remedy) {}
 
     /// Returns the problems of this certificate, or an empty list if it is healthy.
-    public List<Problem> problems(String cluster) {
+    public List<CertificateProblem> problems(String cluster) {
         return switch (status) {
             case Unusable(var _, var _, var problem, var remedy) ->
                     List.of(
-                            new Problem(
+                            new CertificateProblem(
                                     true,
                                     "%s is unusable: %s".formatted(label(), problem),
                                     status.kind() == Kind.CLIENT ? renewal(cluster) : remedy));
@@ -57,42 +57,45 @@ public record CertificateInfo(
         };
     }
 
-    private Optional<Problem> otherNames(String cluster) {
+    private Optional<CertificateProblem> otherNames(String cluster) {
         if (!namesDiffer) {
             return Optional.empty();
         }
         return Optional.of(
-                new Problem(false, label() + " does not match tls.extraNames", renewal(cluster)));
+                new CertificateProblem(
+                        false, label() + " does not match tls.extraNames", renewal(cluster)));
     }
 
-    private Optional<Problem> expiry(Usable usable, String cluster) {
+    private Optional<CertificateProblem> expiry(Usable usable, String cluster) {
         var notAfter = Text.time(usable.notAfter());
         if (usable.invalid().isPresent()) {
             var remedy =
                     usable.kind() == Kind.CA
                             ? CertificateValidity.caRemedy(cluster)
                             : renewal(cluster);
-            return Optional.of(new Problem(true, label() + " " + usable.invalid().get(), remedy));
+            return Optional.of(
+                    new CertificateProblem(true, label() + " " + usable.invalid().get(), remedy));
         }
         return switch (usable.verdict()) {
             case FRESH -> Optional.empty();
             case DUE ->
                     Optional.of(
-                            new Problem(false, label() + " is due for renewal", renewal(cluster)));
+                            new CertificateProblem(
+                                    false, label() + " is due for renewal", renewal(cluster)));
             case LIMITED_BY_CA ->
                     Optional.of(
-                            new Problem(
+                            new CertificateProblem(
                                     false,
                                     "%s expires with its CA on %s".formatted(label(), notAfter),
                                     Phase.NONE.nextCommand(cluster)));
         };
     }
 
-    private @Nullable Problem mismatch(ServedCertificate found, String cluster) {
+    private @Nullable CertificateProblem mismatch(ServedCertificate found, String cluster) {
         return switch (found.match()) {
             case SAME -> null;
             case OTHER ->
-                    new Problem(
+                    new CertificateProblem(
                             false,
                             "%s is not in use: the member still serves serial %s (expires: %s)"
                                     .formatted(
@@ -103,12 +106,12 @@ public record CertificateInfo(
                                     ? renewal(cluster)
                                     : Subcommand.MEMBER_RESTART.on(cluster).with(status.owner()));
             case UNTRUSTED ->
-                    new Problem(
+                    new CertificateProblem(
                             true,
                             "%s failed the TLS handshake: %s".formatted(label(), found.reason()),
                             onServer ? renewal(cluster) : Remedy.NONE);
             case UNREACHABLE ->
-                    new Problem(
+                    new CertificateProblem(
                             false,
                             "%s was not checked: the member is unreachable (%s)"
                                     .formatted(label(), found.reason()),

@@ -57,7 +57,7 @@ public final class CertificateService {
     public record Report(
             List<CertificateInfo> items,
             @JsonIgnore List<String> skippedHosts,
-            @JsonIgnore List<CertificateInfo.Problem> problems) {}
+            @JsonIgnore List<CertificateInfo.CertificateProblem> problems) {}
 
     /// A client certificate and the paths of its files.
     public record Issued(

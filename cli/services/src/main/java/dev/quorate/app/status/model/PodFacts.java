@@ -4,7 +4,7 @@ import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.NodeView;
-import dev.quorate.manager.observe.NodeView.Problem;
+import dev.quorate.manager.observe.NodeView.NodeProblem;
 
 import java.util.Map;
 import java.util.Optional;
@@ -34,12 +34,13 @@ public sealed interface PodFacts {
     record Skipped() implements PodFacts {}
 
     /// The pods cannot be listed.
-    record Unavailable(Problem problem) implements PodFacts {}
+    record Unavailable(NodeProblem problem) implements PodFacts {}
 
     /// @param view has the pods as its hosts
     /// @param obstacles why the planner would refuse to replace a pod's member, by pod
     /// @param inRepair the pod of an unfinished replacement in the journal
-    record Inspected(ClusterView view, Map<String, Problem> obstacles, Optional<String> inRepair)
+    record Inspected(
+            ClusterView view, Map<String, NodeProblem> obstacles, Optional<String> inRepair)
             implements PodFacts {
         public Inspected {
             obstacles = Map.copyOf(obstacles);

@@ -9,7 +9,7 @@ import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.MemberStatus;
 import dev.quorate.app.status.model.PodFacts;
 import dev.quorate.app.status.rules.PodFault.Cause;
-import dev.quorate.manager.observe.NodeView.Problem;
+import dev.quorate.manager.observe.NodeView.NodeProblem;
 
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +27,7 @@ record PodRemedies(ClusterFacts facts) {
         };
     }
 
-    private Remedy regainAccess(Problem problem) {
+    private Remedy regainAccess(NodeProblem problem) {
         return problem.remedy()
                 .or(command(Subcommand.DR_RUNBOOK).comment("if Quorate cannot get access"));
     }
@@ -167,7 +167,7 @@ record PodRemedies(ClusterFacts facts) {
     }
 
     private Remedy schedule(PodFault pod) {
-        Optional<Problem> claim = pod.pod().volumeProblem();
+        Optional<NodeProblem> claim = pod.pod().volumeProblem();
         if (claim.isPresent()) {
             return steps(claim.get()).then(hasQuorum() ? replace(pod, "") : Remedy.NONE);
         }
@@ -200,7 +200,7 @@ record PodRemedies(ClusterFacts facts) {
             return recover();
         }
         Remedy replace = on(Subcommand.MEMBER_REPLACE, pod).comment(comment);
-        Optional<Problem> obstacle = obstacle(pod);
+        Optional<NodeProblem> obstacle = obstacle(pod);
         if (obstacle.isEmpty()) {
             return replace;
         }
@@ -218,7 +218,7 @@ record PodRemedies(ClusterFacts facts) {
 
     /// Returns why the pod's member cannot be replaced now. The lack of quorum has its own
     /// condition.
-    Optional<Problem> obstacle(PodFault pod) {
+    Optional<NodeProblem> obstacle(PodFault pod) {
         if (!(facts.pods() instanceof PodFacts.Inspected pods)
                 || facts.manager().operation().isPresent()) {
             return Optional.empty();
@@ -228,7 +228,7 @@ record PodRemedies(ClusterFacts facts) {
     }
 
     /// Returns the steps of a refusal, except those that would lead back to the status.
-    private static Remedy steps(Problem problem) {
+    private static Remedy steps(NodeProblem problem) {
         return problem.remedy()
                 .without(step ->
                         step.runs(Subcommand.CLUSTER_STATUS)

@@ -11,7 +11,7 @@ import dev.quorate.app.status.model.PodFacts;
 import dev.quorate.app.status.rules.PodFault.Cause;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
-import dev.quorate.manager.observe.NodeView.Problem;
+import dev.quorate.manager.observe.NodeView.NodeProblem;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -159,9 +159,9 @@ final class PodRules {
                                                 facts, host.name(), host.name() + " was", problem))
                                 .ifPresent(conditions::add));
         for (PodFault pod : pods(facts)) {
-            Optional<Problem> problem = pod.pod().volumeProblem();
+            Optional<NodeProblem> problem = pod.pod().volumeProblem();
             // An obstacle may have the same text.
-            Optional<Problem> obstacle = new PodRemedies(facts).obstacle(pod);
+            Optional<NodeProblem> obstacle = new PodRemedies(facts).obstacle(pod);
             if (problem.isPresent()
                     && obstacle.filter(known -> known.text().equals(problem.get().text()))
                             .isEmpty()) {
@@ -181,7 +181,7 @@ final class PodRules {
     ///
     /// @param what the subject and the verb of the message
     private static Optional<Condition> uninspected(
-            ClusterFacts facts, String subject, String what, Problem problem) {
+            ClusterFacts facts, String subject, String what, NodeProblem problem) {
         boolean healthy =
                 facts.view().quorum().held()
                         && facts.view().members().stream().allMatch(MemberView::healthy)
