@@ -327,8 +327,8 @@ class ArchitectureTest {
                     SpecWriter.yaml: InheritedSettings Relocation ServerSpec SettingsGate SettingsInForce SpecDiff SpecLoader
                     (File|Etcd)?StateStore.changeFiles: ChainKeys ControlPlaneRebuild EscrowArchive HostTrust ManagerRecovery SettingsGate StateContent StoredClusterState
                     Released.<init>: SettingsGate
-                    (StoreClaims.publish|Escrow.update): BackupRepository
-                    BackupRepository.markAsMoved: ClaimService
+                    (StoreClaims.publish|Escrow.update): RepositorySettings
+                    RepositorySettings.markAsMoved: ClaimService
                     BackupRepository.recordOwner: SnapshotBackup
                     # A command must pass a kit's store to KitStore, because the backups may have moved. For a drill, KitInput has done so.
                     RecoveryKit.store: KitFile KitReader KitRecord KitText
@@ -348,7 +348,7 @@ class ArchitectureTest {
                     # A confirmation comes from a prompt or from the daemon's file. The demo has no backups yet.
                     SettingsConfirmation.(of|<init>): DemoCommand SettingsConfirmation SettingsGate SettingsInForce Terminal
                     # New snapshots and segments take their recipients from the gate.
-                    AgeRecipients.<init>: AgeIdentities AgeRecipients ArchivedState BackupRepository ChainKeys ControlPlaneFiles Escrow SnapshotFileService
+                    AgeRecipients.<init>: AgeIdentities AgeRecipients ArchivedState ChainKeys ControlPlaneFiles Escrow RepositorySettings SnapshotFileService
                     # One class computes what can be restored. Pruning and verification ask what a deletion would leave.
                     (RecoveryWindow|Interruption).<init>: RecoveryWindow
                     RecoveryWindow.of(Selectable)?: Pruner RecoveryWindow RepositoryCheck RepositorySummary RestorableCatalog StoredHistory

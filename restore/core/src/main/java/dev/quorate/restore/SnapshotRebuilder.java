@@ -66,7 +66,7 @@ public record SnapshotRebuilder(RestoreRepository source, RestorePlan plan, Inst
             TransferListener listener)
             throws IOException, InterruptedException {
         var chain = plan.point().chain();
-        source.backups().requireDecryptable(chain.base().manifest());
+        source.backups().reader().requireDecryptable(chain.base().manifest());
         requireSpace(plan, inputs.directory(), output.directory());
         var began = clock.instant();
         try (var fetched = StagedInputs.fetch(source, chain, inputs, listener)) {

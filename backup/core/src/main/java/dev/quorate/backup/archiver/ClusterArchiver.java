@@ -81,7 +81,7 @@ public final class ClusterArchiver implements AutoCloseable {
             Cluster cluster, Context context, ArchiveSettings settings, ChangeListener listener)
             throws IOException, InterruptedException {
         var repository = BackupRepository.of(context.store(), context.storeAddress(), cluster);
-        AgeRecipients recipients = repository.recipients(cluster);
+        AgeRecipients recipients = repository.settings(cluster).recipients();
         recipients.check();
         var view = cluster.observe(OBSERVE_DEADLINE);
         var record = cluster.record();

@@ -210,7 +210,7 @@ public final class SnapshotBackup {
 
         ScratchDirectory scratch = scratchWithSpaceFor(attempt.view());
         Optional<OperatorException> onlyAdds =
-                repository.compareManager(cluster, attempt.history().earlier());
+                repository.settings(cluster).compareManager(attempt.history().earlier());
         AgeRecipients recipients = checkedRecipients(attempt);
         recordClusterInStore(attempt);
         if (onlyAdds.isEmpty()) {
@@ -312,7 +312,7 @@ public final class SnapshotBackup {
 
     private AgeRecipients checkedRecipients(Attempt attempt)
             throws IOException, InterruptedException {
-        AgeRecipients recipients = repository.recipients(cluster);
+        AgeRecipients recipients = repository.settings(cluster).recipients();
         recipients.check();
         List<String> inSpec = cluster.spec().backup().recipients();
         if (!inSpec.isEmpty() && !recipients.texts().equals(inSpec)) {
@@ -341,7 +341,7 @@ public final class SnapshotBackup {
     /// Writes `cluster.json`, unless this state may not publish its settings.
     private void writeClusterManifest(LineageId lineage, Attempt attempt)
             throws IOException, InterruptedException {
-        Optional<SettingsGate.Released> settings = repository.releaseSettings(cluster);
+        Optional<SettingsGate.Released> settings = repository.settings(cluster).release();
         if (settings.isEmpty()) {
             return;
         }
@@ -374,7 +374,7 @@ public final class SnapshotBackup {
     private void publishSettings(Attempt attempt) throws IOException, InterruptedException {
         attempt.lock().check();
         boolean configured = attempt.store().equals(cluster.backupStore());
-        Optional<Problem> problem = repository.publishSettings(cluster, configured);
+        Optional<Problem> problem = repository.settings(cluster).publish(configured);
         if (problem.isPresent()) {
             attempt.warnings().add("the escrow is outdated: " + problem.get());
             if (configured) {

@@ -239,17 +239,17 @@ public record KeyHistory(
 
         private void snapshot(Stored range) throws IOException, InterruptedException {
             var manifest = range.snapshot();
-            if (!backups.decryptable(manifest)) {
+            if (!backups.reader().decryptable(manifest)) {
                 visitor.missing(
                         unread(
                                 range,
                                 encryptedFor(manifest.encryption().orElseThrow().recipients())));
                 return;
             }
-            scratch.requireSpace(manifest.raw().bytes() - backups.reuse().bytes());
+            scratch.requireSpace(manifest.raw().bytes() - backups.reader().reuse().bytes());
             var file = scratch.newFile();
             try {
-                backups.stage(manifest, file, listener);
+                backups.reader().stage(manifest, file, listener);
                 try (var snapshot = SnapshotFile.open(file)) {
                     entries(snapshot, range);
                 }

@@ -71,7 +71,7 @@ public final class BackupDeleter {
             if (!repository.complete(retainedBackup)) {
                 throw retainedMissing(retainedBackup, removed.size());
             }
-            if (repository.published(manifest) && !repository.held(manifest, owner)) {
+            if (repository.published(manifest) && !repository.holds().held(manifest, owner)) {
                 repository.delete(manifest);
                 removed.add(manifest);
             }

@@ -65,7 +65,7 @@ final class ArchiveReplay implements Closeable {
     private void stageBase() throws IOException, InterruptedException {
         if (!staged) {
             scratch.requireSpace(base.raw().bytes());
-            backups.stage(base, file, TransferListener.none());
+            backups.reader().stage(base, file, TransferListener.none());
             staged = true;
         }
     }

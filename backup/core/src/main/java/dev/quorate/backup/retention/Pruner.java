@@ -409,7 +409,7 @@ public final class Pruner {
         }
         for (var group : byBase.entrySet()) {
             Manifest base = group.getKey();
-            if (!backups.decryptable(base)) {
+            if (!backups.reader().decryptable(base)) {
                 // Without an identity, the matching digests take the place of the replay.
                 before.pass();
                 problemOf(base, directory)
@@ -441,8 +441,8 @@ public final class Pruner {
     private Optional<Problem> problemOf(Manifest base, ScratchDirectory directory)
             throws IOException, InterruptedException {
         try {
-            return backups.inspect(
-                            base, VerificationLevel.CHECKSUM, directory, TransferListener.none())
+            return backups.reader()
+                    .inspect(base, VerificationLevel.CHECKSUM, directory, TransferListener.none())
                     .map(BackupCorruption::text)
                     .map(Problem::new);
         } catch (OperatorException failure) {

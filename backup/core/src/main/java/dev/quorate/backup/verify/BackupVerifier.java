@@ -10,6 +10,7 @@ import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.SnapshotReader;
 import dev.quorate.backup.verify.HashKvVerifier.Answer;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.host.local.ScratchDirectory;
@@ -105,11 +106,12 @@ public final class BackupVerifier {
                     backup, VerificationLevel.CORRUPT, signatureProblem, Optional.empty());
         }
         options.before().pass();
-        var decryptable = repository.decryptable(backup.manifest());
+        SnapshotReader reader = repository.reader();
+        var decryptable = reader.decryptable(backup.manifest());
         var checkStructure = decryptable && wanted.atLeast(VerificationLevel.STRUCTURE);
         var answer = new AtomicReference<>(NO_LOG);
         var damage =
-                repository.inspect(
+                reader.inspect(
                         backup.manifest(),
                         checkStructure ? VerificationLevel.STRUCTURE : VerificationLevel.CHECKSUM,
                         scratch,
@@ -126,8 +128,7 @@ public final class BackupVerifier {
                                                 .of(
                                                         backup.manifest(),
                                                         file,
-                                                        repository.keyspaceDigest(
-                                                                backup.manifest())));
+                                                        reader.keyspaceDigest(backup.manifest())));
                             }
                         });
         if (damage.isPresent()) {

@@ -111,7 +111,9 @@ class EncryptedBackupTest {
     void fetchesWithCorrectIdentity() throws Exception {
         var target = directory.resolve("out.db");
 
-        backups.withIdentities(identity(RIGHT)).fetch(manifest, target, TransferListener.none());
+        backups.withIdentities(identity(RIGHT))
+                .reader()
+                .fetch(manifest, target, TransferListener.none());
 
         assertThat(target).hasSameBinaryContentAs(file);
     }
@@ -123,6 +125,7 @@ class EncryptedBackupTest {
         for (var others : List.of(AgeIdentities.NONE, identity(WRONG))) {
             assertThatThrownBy(() ->
                             backups.withIdentities(others)
+                                    .reader()
                                     .fetch(manifest, target, TransferListener.none()))
                     .isInstanceOfSatisfying(
                             OperatorException.class,
@@ -196,7 +199,7 @@ class EncryptedBackupTest {
                         Optional.empty());
         var opened = backups.withIdentities(identity(RIGHT));
 
-        assertThatThrownBy(() -> opened.requireDecryptable(swapped))
+        assertThatThrownBy(() -> opened.reader().requireDecryptable(swapped))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
                         refused -> assertThat(refused.failure()).isEqualTo(Failure.MISMATCH));

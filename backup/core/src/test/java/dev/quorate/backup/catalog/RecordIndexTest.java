@@ -206,7 +206,8 @@ class RecordIndexTest {
         overwrite(stored.file(manifest, "manifest.json"), 0);
 
         var damage =
-                owner().inspect(
+                owner().reader()
+                        .inspect(
                                 manifest,
                                 VerificationLevel.CHECKSUM,
                                 ScratchDirectory.at(root.resolve("scratch")),
@@ -225,7 +226,8 @@ class RecordIndexTest {
         Files.setLastModifiedTime(file, modified);
 
         var damage =
-                owner().inspect(
+                owner().reader()
+                        .inspect(
                                 manifest,
                                 VerificationLevel.CHECKSUM,
                                 ScratchDirectory.at(root.resolve("scratch")),

@@ -229,6 +229,7 @@ class RepositoryCheckTest {
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() ->
                         BackupRepository.open(lost, GoldenBackup.CLUSTER)
+                                .reader()
                                 .fetch(base, root.resolve("file"), TransferListener.none()))
                 .satisfies(refusal -> {
                     assertThat(refusal.code()).isEqualTo(ErrorCode.OBJECT_UNREADABLE);
@@ -254,6 +255,7 @@ class RepositoryCheckTest {
         for (var level : List.of(VerificationLevel.CHECKSUM, VerificationLevel.STRUCTURE)) {
             assertThat(
                             BackupRepository.open(data, GoldenBackup.CLUSTER)
+                                    .reader()
                                     .inspect(base, level, scratch, TransferListener.none()))
                     .get()
                     .extracting(BackupCorruption::problem)
@@ -416,8 +418,13 @@ class RepositoryCheckTest {
             int bit = flip % Byte.SIZE;
             flip(data, at, bit);
             var damage =
-                    stored.backups.inspect(
-                            base, VerificationLevel.CHECKSUM, scratch, TransferListener.none());
+                    stored.backups
+                            .reader()
+                            .inspect(
+                                    base,
+                                    VerificationLevel.CHECKSUM,
+                                    scratch,
+                                    TransferListener.none());
             assertThat(damage).as("bit %d of byte %d", bit, at).isPresent();
             assertThat(damage.get().text()).contains("data.zst").contains("corrupt: sha256 is");
             flip(data, at, bit);

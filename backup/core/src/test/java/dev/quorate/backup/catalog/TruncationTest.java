@@ -94,7 +94,9 @@ class TruncationTest {
                     new VerificationLevel[] {
                         VerificationLevel.CHECKSUM, VerificationLevel.STRUCTURE
                     }) {
-                assertThat(backups.inspect(manifest, level, scratch, TransferListener.none()))
+                assertThat(
+                                backups.reader()
+                                        .inspect(manifest, level, scratch, TransferListener.none()))
                         .as("%s, cut at byte %d", level, length)
                         .get()
                         .extracting(BackupCorruption::problem)
@@ -104,11 +106,12 @@ class TruncationTest {
         }
         replace(object, whole);
         assertThat(
-                        backups.inspect(
-                                manifest,
-                                VerificationLevel.STRUCTURE,
-                                scratch,
-                                TransferListener.none()))
+                        backups.reader()
+                                .inspect(
+                                        manifest,
+                                        VerificationLevel.STRUCTURE,
+                                        scratch,
+                                        TransferListener.none()))
                 .isEmpty();
     }
 
@@ -126,6 +129,7 @@ class TruncationTest {
                         identities.any() ? VerificationLevel.STRUCTURE : VerificationLevel.CHECKSUM;
                 assertThat(
                                 backups.withIdentities(identities)
+                                        .reader()
                                         .inspect(manifest, level, scratch, TransferListener.none()))
                         .as("%s, cut at byte %d", level, length)
                         .get()
@@ -151,11 +155,12 @@ class TruncationTest {
             // If all pages are present, only the SHA-256 trailer is missing.
             boolean allPages = length == snapshot.length - TRAILER_BYTES;
             assertThat(
-                            backups.inspect(
-                                    consistent,
-                                    VerificationLevel.STRUCTURE,
-                                    scratch,
-                                    TransferListener.none()))
+                            backups.reader()
+                                    .inspect(
+                                            consistent,
+                                            VerificationLevel.STRUCTURE,
+                                            scratch,
+                                            TransferListener.none()))
                     .as("cut at byte %d", length)
                     .get()
                     .extracting(BackupCorruption::problem)
@@ -172,7 +177,7 @@ class TruncationTest {
         var other = with(manifest, digest(new byte[snapshot.length]), manifest.stored());
         for (var level :
                 new VerificationLevel[] {VerificationLevel.CHECKSUM, VerificationLevel.STRUCTURE}) {
-            assertThat(backups.inspect(other, level, scratch, TransferListener.none()))
+            assertThat(backups.reader().inspect(other, level, scratch, TransferListener.none()))
                     .get()
                     .extracting(BackupCorruption::problem)
                     .asString()

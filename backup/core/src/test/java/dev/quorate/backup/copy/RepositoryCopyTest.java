@@ -238,7 +238,7 @@ class RepositoryCopyTest {
     void resumesAfterCrashAtEveryCallAndNeverListsBackupWithoutData() throws Exception {
         clusterManifest("spec", 1);
         escrow("keys", 1, 1);
-        source.backups.hold(base, "", source.key);
+        source.backups.holds().hold(base, "", source.key);
         record(source.backups, base, VerificationLevel.HASHKV, true, 2000);
         source.log.record(Gap.ofLoss(LINEAGE, 900, 901, "compacted", NOON), source.key);
 
@@ -374,7 +374,7 @@ class RepositoryCopyTest {
     void deletingAndOverwritingTheSourceChangesNothingInTheTarget() throws Exception {
         clusterManifest("spec", 1);
         escrow("keys", 1, 1);
-        source.backups.hold(base, "", source.key);
+        source.backups.holds().hold(base, "", source.key);
         var _ = copy();
         var copied = content(target);
 
@@ -470,10 +470,10 @@ class RepositoryCopyTest {
         var held = source.snapshot(NOON.plusSeconds(10));
         var expired = source.snapshot(NOON.plusSeconds(20));
         source.snapshot(NOON.plusSeconds(5000));
-        source.backups.hold(held, "", source.key);
+        source.backups.holds().hold(held, "", source.key);
         var _ = copy();
         // An attacker deletes the hold in the source.
-        assertThat(source.backups.release(held)).isTrue();
+        assertThat(source.backups.holds().release(held)).isTrue();
         var _ = copy();
 
         var pruned = prune(target);
@@ -484,7 +484,7 @@ class RepositoryCopyTest {
 
         // A backup that was lost rather than pruned is copied again, however old it is.
         backups().delete(held);
-        source.backups.hold(expired, "too late", source.key);
+        source.backups.holds().hold(expired, "too late", source.key);
         assertThat(copy().backups()).isEqualTo(2);
         assertThat(prune(target).backups()).isEmpty();
     }

@@ -180,28 +180,28 @@ class PlantedRecordsTest {
 
     @Test
     void ignoresHoldSignedByAnotherKey() throws Exception {
-        stored.backups.hold(good, "wanted", stored.key);
+        stored.backups.holds().hold(good, "wanted", stored.key);
         assertThat(stored.verify().ok()).isTrue();
         expectHeld(stored.store, true);
 
-        stored.backups.hold(good, "planted", UNTRUSTED_KEY);
+        stored.backups.holds().hold(good, "planted", UNTRUSTED_KEY);
 
         stored.expectProblem("hold.json: the hold is signed by another key");
         expectHeld(stored.store, false);
-        assertThat(stored.backups.release(good)).isTrue();
+        assertThat(stored.backups.holds().release(good)).isTrue();
         assertThat(stored.verify().ok()).isTrue();
     }
 
     @Test
     void corruptHoldStillProtectsBackup() throws Exception {
-        stored.backups.hold(good, "wanted", stored.key);
+        stored.backups.holds().hold(good, "wanted", stored.key);
         var file = stored.file(good, "hold.json");
         var bytes = Files.readAllBytes(file);
         var changed = CanonicalJson.read(bytes);
         changed.put("reason", "changed");
         var unsigned = CanonicalJson.read(bytes);
         unsigned.remove("signature");
-        stored.backups.hold(newest, "wanted", stored.key);
+        stored.backups.holds().hold(newest, "wanted", stored.key);
         var others = Files.readAllBytes(stored.file(newest, "hold.json"));
 
         for (var damaged :
@@ -227,7 +227,7 @@ class PlantedRecordsTest {
                 .filteredOn(backup -> backup.manifest().equals(good))
                 .extracting(Backup::held)
                 .containsExactly(held);
-        assertThat(backups.held(good, stored.key.verifyingKey())).isEqualTo(held);
+        assertThat(backups.holds().held(good, stored.key.verifyingKey())).isEqualTo(held);
     }
 
     @Test

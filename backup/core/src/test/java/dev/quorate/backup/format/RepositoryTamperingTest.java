@@ -154,8 +154,9 @@ class RepositoryTamperingTest {
         assertThat(findings.good()).contains(planted.id());
         assertThat(stored.selected()).contains(planted.id());
         assertThatThrownBy(() ->
-                        stored.backups.fetch(
-                                newest, root.resolve("out.db"), TransferListener.none()))
+                        stored.backups
+                                .reader()
+                                .fetch(newest, root.resolve("out.db"), TransferListener.none()))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
                         refused -> assertThat(refused.failure()).isEqualTo(Failure.MISMATCH));
@@ -458,6 +459,7 @@ class RepositoryTamperingTest {
                             encrypted
                                     .backups
                                     .withIdentities(AgeTestKeys.wrong(root))
+                                    .reader()
                                     .fetch(
                                             manifest,
                                             root.resolve("out.db"),

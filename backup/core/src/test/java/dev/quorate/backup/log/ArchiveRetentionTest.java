@@ -307,14 +307,14 @@ class ArchiveRetentionTest {
         var plan = retention.plan();
         assertThat(plan.backups().removed()).isNotEmpty();
         var unlucky = plan.backup(plan.backups().removed().getFirst()).manifest();
-        stored.backups.hold(unlucky, "wanted", stored.key);
+        stored.backups.holds().hold(unlucky, "wanted", stored.key);
 
         var done = retention.execute(plan, () -> {});
 
         assertThat(done.backups()).doesNotContain(unlucky);
         assertThat(stored.find(unlucky).held()).isTrue();
-        assertThat(stored.backups.release(unlucky)).isTrue();
-        assertThat(stored.backups.release(unlucky)).isFalse();
+        assertThat(stored.backups.holds().release(unlucky)).isTrue();
+        assertThat(stored.backups.holds().release(unlucky)).isFalse();
     }
 
     /// The policy may contain a typo, and a scheduled run has no confirmation.

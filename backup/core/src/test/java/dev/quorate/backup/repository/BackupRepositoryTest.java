@@ -101,7 +101,8 @@ class BackupRepositoryTest {
     void fetchHashesTheDatabaseOnce() throws Exception {
         var manifest = publish(NOON);
         try (var hashed = new HashedBytes()) {
-            backups.fetch(manifest, directory.resolve("fetched.db"), TransferListener.none());
+            backups.reader()
+                    .fetch(manifest, directory.resolve("fetched.db"), TransferListener.none());
             assertThat(hashed.count())
                     .isEqualTo(manifest.stored().bytes() + manifest.raw().bytes());
         }
@@ -112,7 +113,7 @@ class BackupRepositoryTest {
         var manifest = publish(NOON);
         var staged = directory.resolve("staged.db");
         try (var hashed = new HashedBytes()) {
-            backups.stage(manifest, staged, TransferListener.none());
+            backups.reader().stage(manifest, staged, TransferListener.none());
             assertThat(hashed.count()).isEqualTo(manifest.stored().bytes());
         }
         assertThat(staged).hasSameBinaryContentAs(directory.resolve("3.6.16-history.db"));
@@ -124,8 +125,11 @@ class BackupRepositoryTest {
         flipBit(objectFile(manifest, "data.zst"), 100);
 
         assertThatThrownBy(() ->
-                        backups.stage(
-                                manifest, directory.resolve("staged.db"), TransferListener.none()))
+                        backups.reader()
+                                .stage(
+                                        manifest,
+                                        directory.resolve("staged.db"),
+                                        TransferListener.none()))
                 .hasMessageContaining("data is corrupt: sha256 is");
     }
 
@@ -136,11 +140,11 @@ class BackupRepositoryTest {
         var scratch = Files.createDirectory(directory.resolve("scratch"));
         var file = scratch.resolve("staged.db");
 
-        try (var _ = backups.reuse().open();
+        try (var _ = backups.reader().reuse().open();
                 var hashed = new HashedBytes()) {
             for (var manifest : List.of(first, first, second, second)) {
-                try (var _ = backups.reuse().open()) {
-                    backups.stage(manifest, file, TransferListener.none());
+                try (var _ = backups.reader().reuse().open()) {
+                    backups.reader().stage(manifest, file, TransferListener.none());
                 }
                 assertThat(file).hasSameBinaryContentAs(directory.resolve("3.6.16-history.db"));
                 Files.delete(file);
@@ -197,7 +201,7 @@ class BackupRepositoryTest {
         var manifest = publish(NOON);
         var target = directory.resolve("out.db");
 
-        backups.fetch(manifest, target, TransferListener.none());
+        backups.reader().fetch(manifest, target, TransferListener.none());
 
         assertThat(target).hasSameBinaryContentAs(directory.resolve("3.6.16-history.db"));
         assertThat(directory).isDirectoryNotContaining("glob:**.partial");
@@ -221,7 +225,7 @@ class BackupRepositoryTest {
                     public void transferred(long bytes) {}
                 };
 
-        assertThatThrownBy(() -> backups.fetch(manifest, target, meanwhile))
+        assertThatThrownBy(() -> backups.reader().fetch(manifest, target, meanwhile))
                 .isInstanceOf(FileAlreadyExistsException.class);
 
         assertThat(target).hasContent("user data");
@@ -245,7 +249,8 @@ class BackupRepositoryTest {
 
         for (int at = 0; at < size; at += Math.max(1, size / 40)) {
             flipBit(data, at);
-            assertThatThrownBy(() -> backups.fetch(manifest, target, TransferListener.none()))
+            assertThatThrownBy(
+                            () -> backups.reader().fetch(manifest, target, TransferListener.none()))
                     .as("bit of byte %d", at)
                     .isInstanceOfSatisfying(
                             OperatorException.class,
@@ -257,7 +262,7 @@ class BackupRepositoryTest {
             flipBit(data, at);
         }
 
-        backups.fetch(manifest, target, TransferListener.none());
+        backups.reader().fetch(manifest, target, TransferListener.none());
         assertThat(target).exists();
     }
 
@@ -285,11 +290,12 @@ class BackupRepositoryTest {
 
     private Optional<BackupCorruption> inspect(Manifest manifest, VerificationLevel level)
             throws Exception {
-        return backups.inspect(
-                manifest,
-                level,
-                ScratchDirectory.at(directory.resolve("scratch")),
-                TransferListener.none());
+        return backups.reader()
+                .inspect(
+                        manifest,
+                        level,
+                        ScratchDirectory.at(directory.resolve("scratch")),
+                        TransferListener.none());
     }
 
     @Test

@@ -114,7 +114,7 @@ class BoundedReadsTest {
                 .hasMessageStartingWith("cannot use prod/escrow.age");
         assertThat(stored.copy(stored.store, stored.secondStore()).backups()).isEqualTo(5);
         repository.recordPruned(List.of(newest), List.of(), stored.key);
-        repository.fetch(newest, stored.scratch().newFile(), TransferListener.none());
+        repository.reader().fetch(newest, stored.scratch().newFile(), TransferListener.none());
 
         // An invalid succession record stops the backups on purpose.
         stored.store.delete(stored.object("succession"));

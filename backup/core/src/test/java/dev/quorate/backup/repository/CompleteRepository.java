@@ -151,7 +151,7 @@ final class CompleteRepository {
                 "verification",
                 LAYOUT.verification(
                         repository.catalog().backups().get(2).lastVerification().orElseThrow()));
-        repository.hold(backup, "audit", key);
+        repository.holds().hold(backup, "audit", key);
         objects.put("part", LAYOUT.part(LINEAGE, backup.id(), RepositoryLayout.HOLD));
         repository.recordPruned(List.of(history.snapshots.getFirst()), List.of(), key);
         objects.put("pruned", LAYOUT.pruned(LINEAGE));

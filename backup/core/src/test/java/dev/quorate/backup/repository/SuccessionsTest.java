@@ -120,9 +120,9 @@ class SuccessionsTest {
     void revokedHoldStillProtectsItsBackup() throws Exception {
         SigningKey second = takeOver(first);
 
-        stored.backups.hold(oldest, "wanted", first);
+        stored.backups.holds().hold(oldest, "wanted", first);
 
-        assertThat(stored.backups.held(oldest, second.verifyingKey())).isTrue();
+        assertThat(stored.backups.holds().held(oldest, second.verifyingKey())).isTrue();
     }
 
     @Test
@@ -137,9 +137,9 @@ class SuccessionsTest {
     void successorPrunesEarlierBackupsUnlessEitherKeyHoldsThem() throws Exception {
         var heldLater = stored.snapshot(NOON.plusSeconds(60));
         stored.snapshot(NOON.plusSeconds(120));
-        stored.backups.hold(oldest, "wanted", first);
+        stored.backups.holds().hold(oldest, "wanted", first);
         var second = takeOver(first);
-        stored.backups.hold(heldLater, "wanted", second);
+        stored.backups.holds().hold(heldLater, "wanted", second);
         var newest = stored.snapshot(NOON.plusSeconds(180), second);
         var backups = stored.backups.trusting(second.verifyingKey());
         var pruner =

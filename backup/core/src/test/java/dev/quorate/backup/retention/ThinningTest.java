@@ -96,7 +96,7 @@ class ThinningTest {
     @Test
     void keepsRecentHoursOneSnapshotPerDayAndHeldSnapshots() throws Exception {
         history.pass(53);
-        stored.backups.hold(history.snapshots.get(30), "audit", stored.key);
+        stored.backups.holds().hold(history.snapshots.get(30), "audit", stored.key);
         var plan = pruner(TWO_HOURS).plan();
 
         var done = prune();

@@ -249,7 +249,7 @@ public final class BackupService {
         scratch.requireSpace(manifest.raw().bytes());
         var file = scratch.newFile();
         try (var transfer = progress.transfer()) {
-            scope.repository().stage(manifest, file, transfer);
+            scope.repository().reader().stage(manifest, file, transfer);
             transfer.started("inspecting " + manifest.id(), 0);
             try (var snapshot = SnapshotFile.open(file)) {
                 return Optional.of(
@@ -279,7 +279,7 @@ public final class BackupService {
         var backup = find(id);
         requireSignedBy(key, backup);
         try (var transfer = progress.transfer()) {
-            scope.repository().fetch(backup.source().manifest(), file, transfer);
+            scope.repository().reader().fetch(backup.source().manifest(), file, transfer);
         }
         return new Exported(
                 backup.id(),
@@ -293,7 +293,9 @@ public final class BackupService {
     public HoldState hold(String id, String reason) throws IOException, InterruptedException {
         var cluster = scope.requireOwnership();
         var backup = scope.find(id);
-        scope.repository().hold(backup.manifest(), Text.printable(reason), cluster.pki().signer());
+        scope.repository()
+                .holds()
+                .hold(backup.manifest(), Text.printable(reason), cluster.pki().signer());
         return new HoldState(backup.id().toString(), true, backup.held());
     }
 
@@ -303,12 +305,12 @@ public final class BackupService {
         var cluster = scope.requireOwnership();
         var backup = scope.find(id);
         requireDecided(cluster, backup);
-        var held = scope.repository().release(backup.manifest());
+        var held = scope.repository().holds().release(backup.manifest());
         if (scope.secondary().isPresent() && scope.isConfiguredStore()) {
             try (var secondary =
                     ClusterStore.open(
                             scope.stores(), cluster, StoreChoice.of(scope.secondary().get()))) {
-                held |= secondary.repository().release(backup.manifest());
+                held |= secondary.repository().holds().release(backup.manifest());
             } catch (OperatorException failed) {
                 throw failed.withUnchanged(
                                 "The backup is released in the backup store, but not in the"
@@ -326,6 +328,7 @@ public final class BackupService {
     private void requireDecided(Cluster cluster, Backup backup) throws IOException {
         Optional<RetentionHold.SplitBrain> writes =
                 scope.repository()
+                        .holds()
                         .splitBrain(backup.manifest(), cluster.pki().signer().verifyingKey());
         // The decision is recorded only in the configured store.
         if (writes.isPresent() && !writes.get().accepted() && scope.isConfiguredStore()) {

@@ -114,8 +114,8 @@ public final class ClaimService implements ClusterConnector.Publisher, ClaimChec
                     repository -> {
                         repository.requireOwner(
                                 cluster.record().uid(), cluster.pki().signer().verifyingKey());
-                        var _ = repository.compareManager(cluster, List.of());
-                        return repository.publishSettings(cluster, true);
+                        var _ = repository.settings(cluster).compareManager(List.of());
+                        return repository.settings(cluster).publish(true);
                     });
         } catch (OperatorException failed) {
             return Optional.of(new Problem(failed.problem()));
@@ -127,7 +127,9 @@ public final class ClaimService implements ClusterConnector.Publisher, ClaimChec
             throws InterruptedException {
         try {
             return callStore(
-                    cluster, StoreChoice.of(former), repository -> repository.markAsMoved(cluster));
+                    cluster,
+                    StoreChoice.of(former),
+                    repository -> repository.settings(cluster).markAsMoved());
         } catch (OperatorException failed) {
             return Optional.of(new Problem(failed.problem()));
         }
@@ -148,8 +150,9 @@ public final class ClaimService implements ClusterConnector.Publisher, ClaimChec
                         callStore(
                                 cluster,
                                 repository ->
-                                        repository.compareManager(
-                                                cluster, repository.catalog().backups()));
+                                        repository
+                                                .settings(cluster)
+                                                .compareManager(repository.catalog().backups()));
             } catch (OperatorException failed) {
                 progress.remark(
                         "this state could not be compared with the backup store: "

@@ -65,7 +65,7 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
     /// Returns the retention policy in the cluster's spec, by which to prune a repository.
     public static RetentionPolicy retention(BackupRepository repository, Cluster cluster)
             throws IOException {
-        var settings = repository.retention(cluster);
+        var settings = repository.settings(cluster).retention();
 
         return new RetentionPolicy(
                 settings.keep(),

@@ -130,8 +130,8 @@ public final class VerifyService {
     private void requireAnyDecryptable(List<Backup> backups) {
         var manifests = backups.stream().map(Backup::manifest).toList();
         if (scope.identities().any()
-                && manifests.stream().noneMatch(scope.repository()::decryptable)) {
-            manifests.reversed().forEach(scope.repository()::requireDecryptable);
+                && manifests.stream().noneMatch(scope.repository().reader()::decryptable)) {
+            manifests.reversed().forEach(scope.repository().reader()::requireDecryptable);
         }
     }
 

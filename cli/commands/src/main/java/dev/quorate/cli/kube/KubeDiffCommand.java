@@ -101,7 +101,7 @@ public final class KubeDiffCommand extends ObjectCommand {
                                 null,
                                 scope -> {
                                     // Both points may need the same snapshot.
-                                    try (var _ = scope.repository().reuse().open()) {
+                                    try (var _ = scope.repository().reader().reuse().open()) {
                                         return withKeys(
                                                 scope,
                                                 earlier,

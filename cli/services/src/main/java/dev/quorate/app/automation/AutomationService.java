@@ -349,7 +349,7 @@ public final class AutomationService {
     public StoreProbeResult probeStore(StoredClusterState state) {
         try (var cluster = open(state);
                 var store = ClusterStore.open(stores, cluster)) {
-            var _ = store.repository().compareManager(cluster, List.of());
+            var _ = store.repository().settings(cluster).compareManager(List.of());
             store.repository()
                     .requireOwner(cluster.record().uid(), cluster.pki().signer().verifyingKey());
             // The store compares with the system's clock, and the daemon may have been given

@@ -103,7 +103,7 @@ public final class DrillRunner {
     /// prevents the drill, such as an unreachable backup store, is thrown.
     public DrillRecord run(Listeners listeners) throws IOException, InterruptedException {
         var manifest = plan.point().chain().base().manifest();
-        source.backups().requireDecryptable(manifest);
+        source.backups().reader().requireDecryptable(manifest);
         try (var workspace = DrillWorkspace.acquire(managerState, manifest.cluster())) {
             var drill =
                     new Attempt(workspace.managerState(settings.binaries()), manifest, listeners);

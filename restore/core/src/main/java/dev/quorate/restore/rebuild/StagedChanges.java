@@ -49,7 +49,7 @@ record StagedChanges(
         var from = chain.base().manifest().revision();
         RestoreRepository left;
         OperatorException refusal;
-        var baseDigest = source.backups().keyspaceDigest(chain.base().manifest());
+        var baseDigest = source.backups().reader().keyspaceDigest(chain.base().manifest());
         try (var cursor =
                 source.log()
                         .read(source.catalog(), chain.lineage(), from, scratch)

@@ -91,7 +91,7 @@ public final class StagedInputs implements AutoCloseable {
             return;
         }
         base = SnapshotFile.open(baseFile);
-        baseDigest = source.backups().keyspaceDigest(chain().base().manifest());
+        baseDigest = source.backups().reader().keyspaceDigest(chain().base().manifest());
         mismatchAllowed = source.catalog().mismatchAllowed();
     }
 
@@ -124,7 +124,7 @@ public final class StagedInputs implements AutoCloseable {
 
     private Path fetchBase(RestoreRepository source, RestoreChain chain, TransferListener listener)
             throws IOException {
-        source.backups().stage(chain.base().manifest(), baseFile, listener);
+        source.backups().reader().stage(chain.base().manifest(), baseFile, listener);
         return baseFile;
     }
 

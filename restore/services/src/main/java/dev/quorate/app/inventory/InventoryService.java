@@ -110,7 +110,7 @@ public final class InventoryService {
         for (Backup backup : usable) {
             Optional<RetentionHold.SplitBrain> writes =
                     backup.held()
-                            ? repository.splitBrain(backup.manifest(), key)
+                            ? repository.holds().splitBrain(backup.manifest(), key)
                             : Optional.empty();
             if (writes.isPresent()) {
                 var saved = new ReturnedCopies.Saved(backup.id().toString(), writes.get());

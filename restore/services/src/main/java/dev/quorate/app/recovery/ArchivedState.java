@@ -154,6 +154,7 @@ record ArchivedState(Cluster cluster, BackupScope scope, ProgressListener progre
                 }
             }
             return scope.repository()
+                    .reader()
                     .inspect(base, VerificationLevel.CHECKSUM, scratch, transfer)
                     .isEmpty();
         } catch (UnreadableException _) {

@@ -116,10 +116,12 @@ public final class SplitBrainService {
         Cluster cluster = scope.requireOwnership();
         SplitBrain all =
                 scope.repository()
+                        .holds()
                         .splitBrain(backup.manifest(), scope.requireSigner())
                         .map(earlier -> earlier.and(writes))
                         .orElse(writes);
         scope.repository()
+                .holds()
                 .hold(
                         backup.manifest(),
                         "the writes of a split brain",

@@ -367,7 +367,9 @@ final class Survivors implements Closeable {
                 if (found.lineage().equals(lineage) && found.signatureStatus().isSignedBy(key)) {
                     var directory = work.resolve("backup.db", found.manifest().raw().bytes());
                     var file = Files.createDirectories(directory.resolve("snap")).resolve("db");
-                    scope.repository().fetch(found.manifest(), file, TransferListener.none());
+                    scope.repository()
+                            .reader()
+                            .fetch(found.manifest(), file, TransferListener.none());
                     backup =
                             Optional.of(
                                     found.manifest()

@@ -135,7 +135,7 @@ public final class KeyRestoreService {
             RestoreTarget target, KeyScope keys, ObjectDecoder decoder, ProgressListener progress)
             throws IOException, InterruptedException {
         var sources = RestoreFacts.of(scope, target, clock, progress);
-        try (var _ = scope.repository().reuse().open();
+        try (var _ = scope.repository().reader().reuse().open();
                 var transfer = progress.transfer()) {
             var point = sources.resolve(target, decoder).orThrow();
             var inputs = sources.fetch(point, transfer);

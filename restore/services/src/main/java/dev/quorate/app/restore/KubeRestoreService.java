@@ -122,7 +122,7 @@ public final class KubeRestoreService {
             ProgressListener progress)
             throws IOException, InterruptedException {
         var api = new KubeClient(config);
-        try (var _ = scope.repository().reuse().open()) {
+        try (var _ = scope.repository().reader().reuse().open()) {
             var liveUid = api.clusterUid();
             ObjectRestorer.requireNotTerminating(api, selection);
             var wanted = target.find();

@@ -388,7 +388,7 @@ public final class RestoreFacts implements SnapshotHistorySearch {
     /// Refuses identities that open only a part of a chain. The recipients may have changed after
     /// its snapshot.
     void requireDecryptable(RestoreChain chain) throws IOException {
-        scope.repository().requireDecryptable(chain.base().manifest());
+        scope.repository().reader().requireDecryptable(chain.base().manifest());
         log.requireDecryptable(chain.segments());
     }
 
@@ -396,8 +396,8 @@ public final class RestoreFacts implements SnapshotHistorySearch {
     StagedInputs fetch(RestorePoint point, TransferListener listener)
             throws IOException, InterruptedException {
         var chain = point.chain();
-        scope.repository().requireDecryptable(chain.base().manifest());
-        scratch().requireSpace(chain.rawBytes() - scope.repository().reuse().bytes());
+        scope.repository().reader().requireDecryptable(chain.base().manifest());
+        scratch().requireSpace(chain.rawBytes() - scope.repository().reader().reuse().bytes());
         return StagedInputs.fetch(source(point.target()), chain, scratch(), listener);
     }
 
@@ -413,10 +413,11 @@ public final class RestoreFacts implements SnapshotHistorySearch {
     @Override
     public List<Generation> generations(Manifest snapshot, byte[] key)
             throws IOException, InterruptedException {
-        scratch().requireSpace(snapshot.raw().bytes() - scope.repository().reuse().bytes());
+        scratch()
+                .requireSpace(snapshot.raw().bytes() - scope.repository().reader().reuse().bytes());
         var file = scratch().newFile();
         try {
-            scope.repository().stage(snapshot, file, TransferListener.none());
+            scope.repository().reader().stage(snapshot, file, TransferListener.none());
             try (var database = SnapshotFile.open(file)) {
                 return Generation.of(database.entries(), key);
             }

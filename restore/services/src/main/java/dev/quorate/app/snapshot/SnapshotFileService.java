@@ -164,7 +164,7 @@ public final class SnapshotFileService {
             throws IOException, InterruptedException {
         var cluster = scope.requireOwnership();
         var signer = cluster.pki().signer();
-        AgeRecipients recipients = scope.repository().recipients(cluster);
+        AgeRecipients recipients = scope.repository().settings(cluster).recipients();
         recipients.check();
         BackupService.warnOfPlaintextUpload(scope, progress);
         // The lock keeps retention away until the backup is held.
@@ -188,7 +188,9 @@ public final class SnapshotFileService {
                                             draft,
                                             signer,
                                             new Context(lock::check, cluster.clock(), transfer));
-            scope.repository().hold(manifest, "imported from " + draft.source().name(), signer);
+            scope.repository()
+                    .holds()
+                    .hold(manifest, "imported from " + draft.source().name(), signer);
             var backup =
                     new Backup(
                             manifest,
@@ -232,7 +234,7 @@ public final class SnapshotFileService {
                             .comment("then run the same command again"));
         }
         if (same.isPresent()) {
-            repository.release(same.get().manifest());
+            repository.holds().release(same.get().manifest());
             repository.delete(same.get().manifest());
         }
         repository.deleteOrphans(

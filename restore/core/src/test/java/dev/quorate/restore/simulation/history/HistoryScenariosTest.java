@@ -183,6 +183,7 @@ class HistoryScenariosTest {
         long digest =
                 world.repository()
                         .withIdentities(world.identities)
+                        .reader()
                         .keyspaceDigest(base)
                         .orElseThrow();
         long next = base.revision() + 1;
