@@ -29,14 +29,37 @@ import java.util.Set;
 /// Stores a cluster's spec, and releases its settings for upload. No other class does either, so
 /// protection is weakened only on purpose (ADR 12).
 ///
-/// 1. A command shows the [#weakenings] of its spec, and [#store] refuses those that the operator
-///    has not confirmed.
-/// 2. A spec can still be weaker than the settings in force: the daemon's file omits a field, the
-///    stored file was edited, or the store was unreachable. Such a spec is [#unconfirmed].
-/// 3. Before a deletion or an upload of settings, [#compare] adds the repository's signed settings
-///    to those in force. An unconfirmed spec may then only add backups, for the [#recipients].
-/// 4. A manager with an unknown successor may be deposed. No confirmation lets it weaken its
-///    policies or add readers, until it takes over again; see [#requirePermitted].
+/// The gate compares the stored spec, called `own`, with the [SettingsInForce]: the specs whose
+/// protection the cluster must keep. [SpecDiff] defines what *weakens* protection. The gate acts at
+/// three points:
+///
+/// - **Storing a spec.** A command shows the [#weakenings], and [#store] refuses those that the
+///   operator has not confirmed. A weaker spec can still get past: the daemon's file omits a field,
+///   the stored file is edited, or the backup store is unreachable. It is then [#unconfirmed].
+/// - **Adding a backup.** This stays allowed, but only for the [#recipients].
+/// - **Uploading settings, or deleting.** The caller reads the signed settings from a backup store,
+///   and passes them to [#release] or [#compare]. The first row that applies decides:
+///
+/// | # | Case | Backup store | Upload settings | Delete |
+/// |---|---|---|---|---|
+/// | 1 | This machine only restores | any | no | no |
+/// | 2 | Unknown successor, and the spec weakens or adds readers | any | no | no |
+/// | 3 | The stored file was edited to be weaker | any | no | no |
+/// | 4 | The spec weakens an earlier one, unconfirmed | any | no | no |
+/// | 5 | The spec weakens the configured store's, unconfirmed | any | no | no |
+/// | 6 | A new state cannot read the configured store's, unconfirmed | any | no | no |
+/// | 7 | The spec weakens this store's newer settings, unconfirmed | other | no | no |
+/// | 8 | Any version of this store's settings is unreadable | configured | yes | no |
+/// | 9 | All versions of this store's settings are unreadable | other | yes | no |
+/// | 10 | Anything else | any | yes | yes |
+///
+/// The *configured* store is the primary store in the spec. An *other* store is the secondary one,
+/// or one that an option names. A *new state* has never uploaded settings. A manager has an
+/// *unknown successor* if an untrusted key says that it has replaced the signing key. Another
+/// manager may then have taken over, so no confirmation counts until this one takes over again.
+///
+/// `SettingsGateTest` reads this table, and runs each row. A "yes" is only the gate's answer:
+/// `FencedStore` also refuses a manager with an outdated fencing token or an unknown successor.
 public record SettingsGate(StoredClusterState state) {
 
     /// Settings that may be uploaded. Only the gate creates them.
@@ -65,7 +88,9 @@ public record SettingsGate(StoredClusterState state) {
 
     /// The result of a comparison with one store.
     ///
-    /// @param settingsRefusal why the settings in that store must stay as they are
+    /// @param settingsRefusal why the settings in that store must stay as they are. For a store
+    ///   other than the configured one, this covers only row 7, because that store may still
+    ///   receive a copy of signed settings
     /// @param deletionRefusal why nothing there may be deleted
     /// @param keptRecipients the recipients that new data must have instead of the spec's, if any
     public record Comparison(
@@ -83,17 +108,21 @@ public record SettingsGate(StoredClusterState state) {
     /// cluster, and with the repository's settings as of the last [#compare].
     public List<SpecDiff.Change> weakenings(ClusterSpec desired) throws IOException {
         var found = new ArrayList<>(weakeningsOfStoredSpec(desired));
-        if (hasSpecInForce()) {
-            found.addAll(read().unconfirmed(desired));
+        if (hasSpecToProtect()) {
+            found.addAll(readInForce().unconfirmed(desired));
         }
         return SpecDiff.oncePerField(found);
     }
 
     /// Returns the part of the [#weakenings] without whose confirmation a spec is not stored.
     public List<SpecDiff.Change> weakeningsOfStoredSpec(ClusterSpec desired) throws IOException {
-        return specInForce().map(stored -> SpecDiff.weakenings(stored, desired)).orElse(List.of());
+        return specToProtect()
+                .map(stored -> SpecDiff.weakenings(stored, desired))
+                .orElse(List.of());
     }
 
+    /// Requires a confirmation for each of the [#weakeningsOfStoredSpec].
+    ///
     /// @throws OperatorException if the spec weakens the stored one beyond the confirmation
     public void requireConfirmed(ClusterSpec desired, SettingsConfirmation confirmation)
             throws IOException {
@@ -109,22 +138,24 @@ public record SettingsGate(StoredClusterState state) {
         }
     }
 
+    /// Refuses a spec that no confirmation can allow.
+    ///
     /// @throws OperatorException if this manager has an unknown successor, and the spec weakens its
     ///   policies or adds readers
     public void requirePermitted(ClusterSpec desired) throws IOException {
-        List<SpecDiff.Change> forbidden = forbidden(desired);
+        List<SpecDiff.Change> forbidden = forbiddenBySuccessor(desired);
         if (!forbidden.isEmpty()) {
-            throw forbiddenError(forbidden);
+            throw unknownSuccessorError(forbidden);
         }
     }
 
     /// Returns the changes that an unknown successor rules out, whatever is confirmed. The settings
     /// in the store are unreadable for this manager, so it compares with its own earlier ones.
-    private List<SpecDiff.Change> forbidden(ClusterSpec desired) throws IOException {
+    private List<SpecDiff.Change> forbiddenBySuccessor(ClusterSpec desired) throws IOException {
         if (!hasUnknownSuccessor()) {
             return List.of();
         }
-        SettingsInForce inForce = read();
+        SettingsInForce inForce = readInForce();
         ClusterSpec accepted = acceptedSpec(inForce);
         var found = new ArrayList<>(SpecDiff.weakenedPolicies(accepted, desired));
         found.addAll(inForce.unconfirmed(desired));
@@ -138,7 +169,7 @@ public record SettingsGate(StoredClusterState state) {
         return SpecDiff.oncePerField(found);
     }
 
-    private OperatorException forbiddenError(List<SpecDiff.Change> forbidden) {
+    private OperatorException unknownSuccessorError(List<SpecDiff.Change> forbidden) {
         return ErrorCode.UNKNOWN_SUCCESSOR.error(
                 "an unknown key says that it has replaced the signing key, so this manager cannot"
                         + " weaken the protection or add readers: "
@@ -153,9 +184,10 @@ public record SettingsGate(StoredClusterState state) {
     }
 
     private boolean hasUnknownSuccessor() throws IOException {
-        return new ClaimState(state).unknownSuccessor().isPresent() && hasSpecInForce();
+        return new ClaimState(state).unknownSuccessor().isPresent() && hasSpecToProtect();
     }
 
+    /// Returns the spec that the gate stored last, or the stored file if there is no record of it.
     private ClusterSpec acceptedSpec(SettingsInForce inForce) throws IOException {
         Optional<ClusterSpec> accepted = inForce.acceptedSpec();
         return accepted.isPresent() ? accepted.get() : storedSpec();
@@ -166,15 +198,19 @@ public record SettingsGate(StoredClusterState state) {
     /// @throws OperatorException see [#requirePermitted] and [#requireConfirmed]
     public void store(ClusterSpec desired, SettingsConfirmation confirmation) throws IOException {
         try (var _ = lock()) {
-            // The repair of a member writes the stored policies again, even if they were edited.
+            // The repair of a member writes the stored policies again, even if they were edited. It
+            // may do so despite an unknown successor, as long as it confirms no forbidden change.
             boolean keepsPolicies =
-                    specInForce().filter(own -> !SpecDiff.policiesDiffer(own, desired)).isPresent();
-            List<SpecDiff.Change> forbidden = forbidden(desired);
-            if (!keepsPolicies || !confirmation.missingFrom(forbidden).equals(forbidden)) {
+                    specToProtect()
+                            .filter(own -> !SpecDiff.policiesDiffer(own, desired))
+                            .isPresent();
+            List<SpecDiff.Change> forbidden = forbiddenBySuccessor(desired);
+            boolean confirmsForbidden = !confirmation.missingFrom(forbidden).equals(forbidden);
+            if (!keepsPolicies || confirmsForbidden) {
                 requirePermitted(desired);
             }
             requireConfirmed(desired, confirmation);
-            write(desired, confirmation, read().fromFile());
+            accept(desired, confirmation, readInForce().fromFile());
         }
     }
 
@@ -185,8 +221,10 @@ public record SettingsGate(StoredClusterState state) {
             throws IOException {
         try (var _ = lock()) {
             requireConfirmed(desired, confirmation);
-            SettingsInForce known = read();
-            write(desired, known.accepting(specInForce(), desired, confirmation, known.fromFile()));
+            SettingsInForce inForce = readInForce();
+            write(
+                    desired,
+                    inForce.accepting(specToProtect(), desired, confirmation, inForce.fromFile()));
         }
     }
 
@@ -196,41 +234,40 @@ public record SettingsGate(StoredClusterState state) {
     /// @param written the result of [SpecDiff#writtenFields]
     public void storeFile(ClusterSpec desired, Set<String> written) throws IOException {
         try (var _ = lock()) {
-            write(desired, new SettingsConfirmation(written), true);
+            accept(desired, new SettingsConfirmation(written), /* fromFile= */ true);
         }
     }
 
     /// Puts back the spec from before a failed change of the members. The policies stay, because
-    /// they are already in force.
+    /// they have already taken effect.
     public void revert(ManagedSpec before) throws IOException {
         try (var _ = lock()) {
             ManagedSpec reverted = before.withPolicies(storedSpec().policies());
-            write(reverted, SettingsConfirmation.NONE, false);
+            accept(reverted, SettingsConfirmation.NONE, /* fromFile= */ false);
         }
     }
 
-    /// Writes a spec. One with [#forbidden] changes is not accepted, so it counts as an edit.
-    private void write(ClusterSpec desired, SettingsConfirmation confirmation, boolean fromFile)
+    /// Writes a spec, and records it as the accepted one. A spec with changes that are
+    /// [#forbiddenBySuccessor] is written but not accepted, so it counts as an edit of the file.
+    private void accept(ClusterSpec desired, SettingsConfirmation confirmation, boolean fromFile)
             throws IOException {
-        SettingsInForce known = read();
-        if (forbidden(desired).isEmpty()) {
-            write(desired, known.accepting(specInForce(), desired, confirmation, fromFile));
-        } else {
-            write(
-                    desired,
-                    known.accepting(
-                            Optional.empty(),
-                            acceptedSpec(known),
-                            SettingsConfirmation.NONE,
-                            fromFile));
+        SettingsInForce inForce = readInForce();
+        if (forbiddenBySuccessor(desired).isEmpty()) {
+            write(desired, inForce.accepting(specToProtect(), desired, confirmation, fromFile));
+            return;
         }
+        ClusterSpec stillAccepted = acceptedSpec(inForce);
+        write(
+                desired,
+                inForce.accepting(
+                        Optional.empty(), stillAccepted, SettingsConfirmation.NONE, fromFile));
     }
 
-    /// Writes the record first. After a crash, it makes the old spec look edited, whereas a new
-    /// spec without its record would have lost the settings that it replaced.
+    /// Writes the settings in force, and then the spec. A crash in between makes the old spec look
+    /// edited. In the other order, it would lose the settings that the new spec replaces.
     private void write(ClusterSpec desired, SettingsInForce inForce) throws IOException {
         rememberFormerStore(desired);
-        file().write(inForce);
+        inForceFile().write(inForce);
         byte[] yaml = SpecWriter.yaml(desired).getBytes(UTF_8);
         String name = StoredClusterState.SPEC;
         state.store()
@@ -242,9 +279,9 @@ public record SettingsGate(StoredClusterState state) {
     /// Remembers the store of the accepted spec before another spec replaces it, unless no store
     /// has had this cluster's settings.
     private void rememberFormerStore(ClusterSpec next) throws IOException {
-        Optional<ClusterSpec> accepted = read().acceptedSpec();
+        Optional<ClusterSpec> accepted = readInForce().acceptedSpec();
         if (accepted.isPresent()
-                && hasSpecInForce()
+                && hasSpecToProtect()
                 && new ClaimState(state).published().isPresent()) {
             state.formerStores().recordChange(accepted.get(), next);
         }
@@ -254,7 +291,7 @@ public record SettingsGate(StoredClusterState state) {
     ///
     /// @param own the stored spec
     public Optional<UnconfirmedSettings> unconfirmed(ClusterSpec own) throws IOException {
-        return unconfirmed(read(), own);
+        return unconfirmed(readInForce(), own);
     }
 
     private Optional<UnconfirmedSettings> unconfirmed(SettingsInForce inForce, ClusterSpec own)
@@ -269,20 +306,20 @@ public record SettingsGate(StoredClusterState state) {
                         changes,
                         keptRecipients(inForce, own),
                         inForce.fromFile(),
-                        inForce.isOnlySigned(own)));
+                        inForce.weakensOnlySigned(own)));
     }
 
     /// Returns the recipients of new backups, as of the last [#compare]; empty for plain text.
     ///
     /// @param own the stored spec
     public List<String> recipients(ClusterSpec own) throws IOException {
-        List<String> kept = keptRecipients(read(), own);
+        List<String> kept = keptRecipients(readInForce(), own);
         return kept.isEmpty() ? own.backup().recipients() : kept;
     }
 
     /// Returns whether data with these recipients may be uploaded, as of the last [#compare].
     public boolean admitsRecipients(List<String> recipients) throws IOException {
-        SettingsInForce inForce = read();
+        SettingsInForce inForce = readInForce();
         if (inForce.signed().isEmpty() && inForce.accepted().isEmpty()) {
             return true;
         }
@@ -299,22 +336,36 @@ public record SettingsGate(StoredClusterState state) {
         return own.backup().recipients().isEmpty() || onlyRestores();
     }
 
+    /// Returns the recipients that apply instead of the spec's, or none if the spec's apply.
     private List<String> keptRecipients(SettingsInForce inForce, ClusterSpec own)
             throws IOException {
+        // A machine that only restores follows the manager.
         if (onlyRestores()) {
             return inForce.signedSpec().map(spec -> spec.backup().recipients()).orElse(List.of());
         }
-        List<String> wanted = own.backup().recipients();
-        if (!hasUnknownSuccessor()) {
-            return wanted.isEmpty() ? inForce.droppedRecipients(own) : List.of();
+        if (hasUnknownSuccessor()) {
+            return recipientsBeforeSuccession(inForce, own);
         }
+        if (own.backup().recipients().isEmpty()) {
+            return inForce.droppedRecipients(own);
+        }
+        return List.of();
+    }
 
+    /// Returns the [#keptRecipients] of a manager with an unknown successor. It may start to
+    /// encrypt, but may neither change its recipients nor drop them.
+    private List<String> recipientsBeforeSuccession(SettingsInForce inForce, ClusterSpec own)
+            throws IOException {
+        List<String> wanted = own.backup().recipients();
         List<String> accepted = acceptedSpec(inForce).backup().recipients();
         if (!accepted.isEmpty()) {
             return accepted.equals(wanted) ? List.of() : accepted;
         }
+        if (!wanted.isEmpty()) {
+            return List.of();
+        }
         // A confirmation that the store has never received may be from after the succession.
-        return wanted.isEmpty() ? inForce.withoutConfirmation().droppedRecipients(own) : List.of();
+        return inForce.withoutConfirmation().droppedRecipients(own);
     }
 
     /// Returns whether a state that lacks newer settings still encrypts only for the recipients in
@@ -322,7 +373,7 @@ public record SettingsGate(StoredClusterState state) {
     ///
     /// @param newer a fencing token that names those recipients
     boolean hasRecipientsOf(FencingToken newer, ClusterSpec own) throws IOException {
-        SettingsInForce inForce = read();
+        SettingsInForce inForce = readInForce();
         List<String> kept = keptRecipients(inForce, own);
         return !kept.isEmpty()
                 && inForce.signedSpec()
@@ -333,120 +384,139 @@ public record SettingsGate(StoredClusterState state) {
                         .equals(Optional.of(newer.settings().recipients()));
     }
 
-    /// Compares the stored spec with the settings that were just read from a store. Those of the
-    /// configured store join the settings in force.
+    /// Compares the stored spec with the settings that were just read from a store; see the table
+    /// in the class comment. Those of the configured store become part of the settings in force.
     ///
     /// @param configured whether this is the store in the spec
     public Comparison compare(SignedSettings signed, boolean configured) throws IOException {
         ClusterSpec own = storedSpec();
-        if (!configured) {
-            return compareWithOtherStore(signed, own);
+        if (configured) {
+            return compareWithConfiguredStore(signed, own);
+        }
+        return compareWithOtherStore(signed, own);
+    }
+
+    private Comparison compareWithConfiguredStore(SignedSettings signed, ClusterSpec own)
+            throws IOException {
+        SettingsInForce inForce = recordSignedSettings(signed, own);
+        Optional<OperatorException> refusal = refusal(inForce, own);
+        if (refusal.isPresent()) { // Rows 1 to 6
+            return new Comparison(refusal, refusal, keptRecipients(inForce, own));
         }
 
-        SettingsInForce inForce = join(signed, own);
-        Optional<OperatorException> refusal = refusal(inForce, own);
-        if (refusal.isEmpty()) {
-            continueFrom(signed, own);
+        inheritPublishedToken(signed, own);
+        Optional<OperatorException> deletionRefusal = Optional.empty();
+        if (signed.unreadable()) { // Row 8
+            deletionRefusal = Optional.of(unreadableError(Subcommand.BACKUP_NOW));
         }
-        Optional<OperatorException> deletionRefusal = refusal;
-        if (refusal.isEmpty() && signed.unreadable()) {
-            deletionRefusal = Optional.of(unreadable(Subcommand.BACKUP_NOW));
-        }
-        return new Comparison(refusal, deletionRefusal, keptRecipients(inForce, own));
+        return new Comparison(Optional.empty(), deletionRefusal, keptRecipients(inForce, own));
     }
 
     /// Compares the spec with the signed settings in a store other than the configured one. Such a
     /// store may receive a copy of signed settings, whatever the own spec says. It may also be the
     /// configured one under another address.
+    ///
+    /// @throws OperatorException in row 2, if a forbidden change concerns the secondary store
     private Comparison compareWithOtherStore(SignedSettings signed, ClusterSpec own)
             throws IOException {
-        // This may be a secondary store that an edit has added.
-        List<SpecDiff.Change> forbidden = forbidden(own);
+        // This may be a secondary store that an edit has added, which must not even get backups.
+        List<SpecDiff.Change> forbidden = forbiddenBySuccessor(own);
         if (forbidden.stream().anyMatch(change -> change.field().startsWith("backup.secondary."))) {
-            throw forbiddenError(forbidden);
+            throw unknownSuccessorError(forbidden);
         }
 
-        SettingsInForce inForce = read();
-        Optional<ClusterSpec> theirs =
-                isSuperseded(signed, false) ? Optional.empty() : signed.spec(own);
-        List<SpecDiff.Change> weakened =
-                inForce.confirmation()
-                        .missingFrom(
-                                theirs.map(spec -> SpecDiff.weakenedPolicies(spec, own))
-                                        .orElse(List.of()));
+        SettingsInForce inForce = readInForce();
+        Optional<ClusterSpec> theirs = Optional.empty();
+        if (!isSuperseded(signed, /* configured= */ false)) {
+            theirs = signed.spec(own);
+        }
+        List<SpecDiff.Change> weakenings =
+                theirs.map(spec -> SpecDiff.weakenedPolicies(spec, own)).orElse(List.of());
+        List<SpecDiff.Change> unconfirmed = inForce.confirmation().missingFrom(weakenings);
 
         Optional<OperatorException> settingsRefusal = Optional.empty();
-        if (!weakened.isEmpty() && signed.newest().isPresent()) {
-            settingsRefusal = Optional.of(newerInOtherStore(weakened));
-        }
-        Optional<OperatorException> deletionRefusal = refusal(inForce, own);
-        if (deletionRefusal.isEmpty()) {
-            deletionRefusal = settingsRefusal;
-        }
-        if (deletionRefusal.isEmpty() && signed.unreadable() && signed.newest().isEmpty()) {
-            deletionRefusal = Optional.of(unreadable(Subcommand.BACKUP_COPY));
+        if (!unconfirmed.isEmpty() && signed.newest().isPresent()) {
+            settingsRefusal = Optional.of(newerInOtherStoreError(unconfirmed));
         }
 
+        Optional<OperatorException> deletionRefusal = refusal(inForce, own); // Rows 1 to 6
+        if (deletionRefusal.isEmpty()) {
+            deletionRefusal = settingsRefusal; // Row 7
+        }
+        if (deletionRefusal.isEmpty() && signed.unreadable() && signed.newest().isEmpty()) {
+            deletionRefusal = Optional.of(unreadableError(Subcommand.BACKUP_COPY)); // Row 9
+        }
+
+        // A spec without recipients must not put plain text into a store that has encrypted data.
         List<String> kept = keptRecipients(inForce, own);
         if (kept.isEmpty()
                 && mayKeepRecipients(own)
-                && weakened.stream().anyMatch(SpecDiff.Change::concernsEncryption)) {
+                && unconfirmed.stream().anyMatch(SpecDiff.Change::concernsEncryption)) {
             kept = theirs.orElseThrow().backup().recipients();
         }
         return new Comparison(settingsRefusal, deletionRefusal, kept);
     }
 
-    /// Returns why this state may only add backups, as of the last [#compare].
+    /// Returns why this state may only add backups, as of the last [#compare]. These are rows 1 to
+    /// 6, which apply to every store.
     public Optional<OperatorException> refusal() throws IOException {
-        return refusal(read(), storedSpec());
+        return refusal(readInForce(), storedSpec());
     }
 
     private Optional<OperatorException> refusal(SettingsInForce inForce, ClusterSpec own)
             throws IOException {
-        if (onlyRestores()) {
+        if (onlyRestores()) { // Row 1
             return Optional.of(notManager(state.name()));
         }
-        List<SpecDiff.Change> forbidden = forbidden(own);
-        if (!forbidden.isEmpty()) {
-            return Optional.of(forbiddenError(forbidden));
+        List<SpecDiff.Change> forbidden = forbiddenBySuccessor(own);
+        if (!forbidden.isEmpty()) { // Row 2
+            return Optional.of(unknownSuccessorError(forbidden));
         }
-        return unconfirmed(inForce, own).map(UnconfirmedSettings::error);
+        return unconfirmed(inForce, own).map(UnconfirmedSettings::error); // Rows 3 to 6
     }
 
-    private SettingsInForce join(SignedSettings signed, ClusterSpec own) throws IOException {
-        SettingsInForce known = read();
-        SettingsInForce joined = joined(known, signed, own);
-        if (joined.equals(known) || !writable()) {
-            return joined;
+    /// Adds the configured store's settings to those in force, and saves the result if it can.
+    private SettingsInForce recordSignedSettings(SignedSettings signed, ClusterSpec own)
+            throws IOException {
+        SettingsInForce before = readInForce();
+        SettingsInForce after = withSignedSettings(before, signed, own);
+        if (after.equals(before) || !writable()) {
+            return after;
         }
         try (var _ = lock()) {
-            SettingsInForce latest = joined(read(), signed, storedSpec());
-            file().write(latest);
+            // Another process may have stored a spec in the meantime.
+            SettingsInForce latest = withSignedSettings(readInForce(), signed, storedSpec());
+            inForceFile().write(latest);
             return latest;
         }
     }
 
-    private SettingsInForce joined(SettingsInForce known, SignedSettings signed, ClusterSpec own)
-            throws IOException {
-        // A state that has matched the store before knows the settings that the store has lost.
-        boolean firstContact = new ClaimState(state).published().isEmpty();
-        boolean unknown = signed.unreadable() && firstContact;
-        if (isSuperseded(signed, true) || (signed.newest().isEmpty() && !firstContact)) {
-            return known.withRepository(known.signed(), false);
+    /// Decides which signed spec is in force (row 5), and whether it is unreadable (row 6).
+    private SettingsInForce withSignedSettings(
+            SettingsInForce inForce, SignedSettings signed, ClusterSpec own) throws IOException {
+        // A state that has uploaded settings before knows those that the store has lost.
+        boolean newState = new ClaimState(state).published().isEmpty();
+        boolean lostByStore = signed.newest().isEmpty() && !newState;
+        if (isSuperseded(signed, /* configured= */ true) || lostByStore) {
+            return inForce.withSigned(inForce.signed(), /* unreadable= */ false);
         }
 
-        Optional<ClusterSpec> spec = signed.spec(own);
-        if (spec.isEmpty() || (known.signed().isPresent() && wasPutBack(signed))) {
-            return known.withRepository(known.signed(), unknown);
+        boolean unreadable = signed.unreadable() && newState;
+        Optional<ClusterSpec> theirs = signed.spec(own);
+        if (theirs.isEmpty() || (inForce.signed().isPresent() && wasPutBack(signed))) {
+            // The store has nothing newer than the signed spec that is already in force.
+            return inForce.withSigned(inForce.signed(), unreadable);
         }
-        if (!onlyRestores() && SpecDiff.weakenedPolicies(spec.get(), own).isEmpty()) {
-            return known.withRepository(Optional.empty(), unknown);
+        if (!onlyRestores() && SpecDiff.weakenedPolicies(theirs.get(), own).isEmpty()) {
+            // The own spec protects at least as much.
+            return inForce.withSigned(Optional.empty(), unreadable);
         }
-        var found = new SettingsInForce.Signed(SpecWriter.yaml(spec.get()), signingKey());
-        return known.withRepository(Optional.of(found), unknown);
+        var found = new SettingsInForce.Signed(SpecWriter.yaml(theirs.get()), signingKey());
+        return inForce.withSigned(Optional.of(found), unreadable);
     }
 
-    /// Returns whether this state has already published a successor of the settings.
+    /// Returns whether this state has already uploaded a later version of a store's settings. Such
+    /// settings do not count, so a secondary store that lags blocks nothing.
     private boolean isSuperseded(SignedSettings signed, boolean configured) throws IOException {
         Optional<FencingToken> published = new ClaimState(state).published();
         if (published.isEmpty() || signed.newest().isEmpty()) {
@@ -454,7 +524,8 @@ public record SettingsGate(StoredClusterState state) {
         }
         SignedSettings.Version version = signed.newest().get();
         if (!version.uid().equals(state.record().uid())) {
-            // The configured store has had the same settings of the predecessor.
+            // These are the settings of an earlier cluster with this name. Another store has only a
+            // copy of them, and the gate has already compared those in the configured store.
             return !configured;
         }
         FencingToken token = version.token();
@@ -462,7 +533,8 @@ public record SettingsGate(StoredClusterState state) {
                 && new ClaimState(state).recorded().descendsFrom(token.settings());
     }
 
-    /// Returns whether a machine that only restores has already seen a later fencing token.
+    /// Returns whether older settings were put back into the store: this machine only restores, and
+    /// has already seen a later fencing token.
     private boolean wasPutBack(SignedSettings signed) throws IOException {
         FencingToken followed = new ClaimState(state).recorded().token();
         return onlyRestores()
@@ -471,20 +543,21 @@ public record SettingsGate(StoredClusterState state) {
                         .isPresent();
     }
 
-    /// Records the store's fencing token as published, for a state that has published none. A new
-    /// pod has inherited the store's fencing token. If its spec has other policies, they need a new
-    /// version, so that the daemon publishes them and the old pod stops pruning.
-    private void continueFrom(SignedSettings signed, ClusterSpec own) throws IOException {
+    /// Records the store's fencing token as published, if a new state continues the store's
+    /// settings, as that of a restarted pod does. If the pod's spec has other policies, they get a
+    /// new version, so that the daemon uploads them and the old pod stops pruning.
+    private void inheritPublishedToken(SignedSettings signed, ClusterSpec own) throws IOException {
         ClaimState claims = new ClaimState(state);
         Optional<SignedSettings.Version> version = signed.newest();
         Optional<FencingToken> token = signed.token();
         ClaimRecord record = claims.current();
-        if (token.isEmpty()
-                || version.isEmpty()
-                || !version.get().uid().equals(state.record().uid())
-                || !record.descendsFrom(token.get().settings())
-                || claims.published().isPresent()
-                || !writable()) {
+        if (token.isEmpty() || version.isEmpty()) {
+            return;
+        }
+        boolean continuesStore =
+                version.get().uid().equals(state.record().uid())
+                        && record.descendsFrom(token.get().settings());
+        if (!continuesStore || claims.published().isPresent() || !writable()) {
             return;
         }
 
@@ -495,7 +568,7 @@ public record SettingsGate(StoredClusterState state) {
         claims.recordPublished(token.get());
     }
 
-    private OperatorException newerInOtherStore(List<SpecDiff.Change> weakened) {
+    private OperatorException newerInOtherStoreError(List<SpecDiff.Change> weakened) {
         return ErrorCode.SETTINGS_UNCONFIRMED.error(
                 "this store has newer settings than the configured one, so "
                         + UnconfirmedSettings.warning(state.name(), weakened),
@@ -506,7 +579,7 @@ public record SettingsGate(StoredClusterState state) {
                         .comment("with the earlier values"));
     }
 
-    private OperatorException unreadable(Subcommand repair) {
+    private OperatorException unreadableError(Subcommand repair) {
         return ErrorCode.SETTINGS_UNCONFIRMED.error(
                 "the signed settings of cluster \"%s\" in the store are missing, damaged or not trusted, so Quorate prunes nothing"
                         .formatted(state.name()),
@@ -528,7 +601,7 @@ public record SettingsGate(StoredClusterState state) {
     }
 
     /// Compares with the settings that were just read from a store, and releases the own ones.
-    /// Returns empty if they must not be uploaded there.
+    /// Returns empty if they must not be uploaded there (rows 1 to 7).
     public Optional<Released> release(SignedSettings signed, boolean configured)
             throws IOException {
         if (compare(signed, configured).settingsRefusal().isPresent()) {
@@ -538,7 +611,7 @@ public record SettingsGate(StoredClusterState state) {
         // The fencing token comes first, so that the spec is never older.
         FencingToken token = new ClaimState(state).current().token();
         ClusterSpec own = storedSpec();
-        if (refusal(read(), own).isPresent()) {
+        if (refusal(readInForce(), own).isPresent()) {
             return Optional.empty();
         }
         return Optional.of(new Released(token, own));
@@ -547,15 +620,15 @@ public record SettingsGate(StoredClusterState state) {
     /// Records that the configured store has the settings. Their confirmations are then used up.
     public void recordPublished(Released settings) throws IOException {
         new ClaimState(state).recordPublished(settings.token());
-        SettingsInForce known = read();
-        if (known.equals(known.published(settings.spec()))) {
+        SettingsInForce inForce = readInForce();
+        if (inForce.equals(inForce.afterUpload(settings.spec()))) {
             return;
         }
         try (var _ = lock()) {
             if (storedSpec().equals(settings.spec())) {
                 // The stored file may have been edited.
                 rememberFormerStore(settings.spec());
-                file().write(read().published(settings.spec()));
+                inForceFile().write(readInForce().afterUpload(settings.spec()));
             }
         }
     }
@@ -573,7 +646,7 @@ public record SettingsGate(StoredClusterState state) {
     public List<StateStamp> stamp() throws IOException {
         return List.of(
                 state.specStamp(),
-                file().stamp(),
+                inForceFile().stamp(),
                 state.store().stamp(state.key(StoredClusterState.CLAIM)),
                 state.store().stamp(state.key(StoredClusterState.UNKNOWN_SUCCESSOR)));
     }
@@ -585,21 +658,22 @@ public record SettingsGate(StoredClusterState state) {
 
     /// Returns whether the stored spec is one whose protection must be kept. A cluster that is
     /// being created has nothing to protect yet.
-    private boolean hasSpecInForce() throws IOException {
+    private boolean hasSpecToProtect() throws IOException {
         return state.exists()
                 && state.record().state() != ClusterRecord.State.BOOTSTRAPPING
                 && !onlyRestores();
     }
 
-    /// Returns empty for a damaged file. The record then still has its last version.
-    private Optional<ClusterSpec> specInForce() throws IOException {
-        if (!hasSpecInForce()) {
+    /// Returns the stored spec, if its protection must be kept. For a damaged file, it returns the
+    /// spec that the gate stored last.
+    private Optional<ClusterSpec> specToProtect() throws IOException {
+        if (!hasSpecToProtect()) {
             return Optional.empty();
         }
         try {
             return Optional.of(storedSpec());
         } catch (OperatorException _) {
-            return read().acceptedSpec();
+            return readInForce().acceptedSpec();
         }
     }
 
@@ -607,21 +681,23 @@ public record SettingsGate(StoredClusterState state) {
         return new SettingsFiles(state).spec();
     }
 
-    /// Reads the settings in force. A damaged record counts as none. The comparison with the store
-    /// still applies.
-    private SettingsInForce read() throws IOException {
-        SettingsInForce known = file().readIfValid().orElse(SettingsInForce.NONE);
-        if (known.signed().isPresent() && !known.signed().get().trustedBy().equals(signingKey())) {
-            return known.withRepository(Optional.empty(), known.unreadable());
+    /// Reads the settings in force. A damaged record counts as none; the comparison with the store
+    /// still applies. A signed spec is dropped once the signing key has changed, because the old
+    /// key may have leaked.
+    private SettingsInForce readInForce() throws IOException {
+        SettingsInForce inForce = inForceFile().readIfValid().orElse(SettingsInForce.NONE);
+        if (inForce.signed().isPresent()
+                && !inForce.signed().get().trustedBy().equals(signingKey())) {
+            return inForce.withSigned(Optional.empty(), inForce.unreadable());
         }
-        return known;
+        return inForce;
     }
 
     private String signingKey() throws IOException {
         return ClusterPki.open(state.pki()).signer().verifyingKey().toBase64();
     }
 
-    private StateRecord<SettingsInForce> file() {
+    private StateRecord<SettingsInForce> inForceFile() {
         return state.record("settings-in-force.json", SettingsInForce.class);
     }
 

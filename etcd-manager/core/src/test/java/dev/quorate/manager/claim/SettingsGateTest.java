@@ -3,6 +3,7 @@ package dev.quorate.manager.claim;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.quorate.Checkout;
 import dev.quorate.OperatorException;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
@@ -22,11 +23,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -44,6 +47,116 @@ class SettingsGateTest {
 
     @TempDir private Path root;
     private int machines;
+
+    /// A row of the table in the class comment of [SettingsGate], for one kind of store.
+    record Row(int number, String title, boolean configured, boolean uploads, boolean deletes) {}
+
+    /// A gate, and the signed settings that it finds in a store.
+    ///
+    /// @param refusal the part of the refusal that tells the rows apart
+    private record Situation(SettingsGate gate, SignedSettings store, String refusal) {}
+
+    static List<Row> table() throws IOException {
+        var rows = new ArrayList<Row>();
+        for (String line : Files.readAllLines(Checkout.source("manager/claim/SettingsGate"))) {
+            if (!line.matches("/// \\| \\d+ \\|.*")) {
+                continue;
+            }
+            String[] cells = line.split(" *\\| *", -1);
+            List<Boolean> stores =
+                    switch (cells[3]) {
+                        case "configured" -> List.of(true);
+                        case "other" -> List.of(false);
+                        case "any" -> List.of(true, false);
+                        default -> throw new IllegalArgumentException(line);
+                    };
+            for (boolean configured : stores) {
+                rows.add(
+                        new Row(
+                                Integer.parseInt(cells[1]),
+                                cells[2],
+                                configured,
+                                cells[4].equals("yes"),
+                                cells[5].equals("yes")));
+            }
+        }
+        return rows;
+    }
+
+    @Test
+    void tableHasARowForEachSituation() throws IOException {
+        assertThat(table().stream().map(Row::number).distinct())
+                .containsExactly(1, 2, 3, 4, 5, 6, 7, 8, 9, 10);
+    }
+
+    @ParameterizedTest
+    @MethodSource("table")
+    void followsTheTableInItsClassComment(Row row) throws IOException {
+        Situation situation = situation(row.number());
+        SettingsGate gate = situation.gate();
+
+        Optional<OperatorException> refusal =
+                gate.compare(situation.store(), row.configured()).deletionRefusal();
+        boolean released = gate.release(situation.store(), row.configured()).isPresent();
+
+        assertThat(released).as("uploads settings").isEqualTo(row.uploads());
+        assertThat(refusal.isEmpty()).as("deletes").isEqualTo(row.deletes());
+        assertThat(refusal.map(OperatorException::problem).orElse(""))
+                .contains(situation.refusal());
+    }
+
+    /// Starts from a manager that has uploaded a retention window of 200 days.
+    private Situation situation(int row) throws IOException {
+        SettingsGate gate = manager(LONGER);
+        SignedSettings store = publish(gate, SignedSettings.NONE);
+        String weakened = "without confirmation: " + WINDOW + " 200d -> 14d";
+        return switch (row) {
+            case 1 -> {
+                SettingsGate laptop = manager(LONGER);
+                new ClaimState(laptop.state()).inheritNextToken(ClaimRecord.Role.RESTORE_ONLY);
+                yield new Situation(laptop, store, "this machine only restores");
+            }
+            case 2 -> {
+                new ClaimState(gate.state()).recordUnknownSuccessor(Optional.of("succession"));
+                // The file states the new value, which otherwise confirms it.
+                storeFile(gate, backup("retention: {window: 14d}"));
+                yield new Situation(gate, store, "an unknown key says");
+            }
+            case 3 -> {
+                Files.writeString(gate.state().specFile(), SpecWriter.yaml(spec(DEFAULTS)));
+                // The store has no settings, so that row 5 does not apply.
+                yield new Situation(gate, SignedSettings.NONE, weakened);
+            }
+            case 4 -> {
+                storeFile(gate, DEFAULTS);
+                yield new Situation(gate, SignedSettings.NONE, weakened);
+            }
+            case 5 -> {
+                SettingsGate pod = pod(DEFAULTS, store);
+                pod.compare(store, true);
+                yield new Situation(pod, store, weakened);
+            }
+            case 6 -> {
+                SettingsGate newState = manager(ENCRYPTED);
+                newState.compare(UNREADABLE, true);
+                yield new Situation(newState, UNREADABLE, "in the store cannot be read");
+            }
+            case 7 -> {
+                SignedSettings newer = withSpec(store, backup("retention: {window: 400d}"));
+                yield new Situation(gate, newer, "this store has newer settings");
+            }
+            case 8 -> {
+                var withJunk = new SignedSettings(store.newest(), true, List.of());
+                yield new Situation(gate, withJunk, "missing, damaged or not trusted");
+            }
+            case 9 -> new Situation(gate, UNREADABLE, "missing, damaged or not trusted");
+            case 10 -> {
+                confirm(gate, DEFAULTS);
+                yield new Situation(gate, store, "");
+            }
+            default -> throw new IllegalArgumentException("no situation for row " + row);
+        };
+    }
 
     @Test
     void refusesAWeakeningThatTheConfirmationLacks() throws IOException {
