@@ -87,8 +87,10 @@ class VocabularyTest {
                 "identity",
                 "manager",
                 "member record",
+                "settings in force",
                 "signing key",
-                "spare");
+                "spare",
+                "unknown successor");
     }
 
     @Test
@@ -96,6 +98,7 @@ class VocabularyTest {
         assertDefines(
                 "docs/ARCHITECTURE.md",
                 "chain",
+                "deposed",
                 "endorse",
                 "incarnation",
                 "minority",
