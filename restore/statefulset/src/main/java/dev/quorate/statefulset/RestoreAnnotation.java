@@ -68,7 +68,7 @@ public record RestoreAnnotation(
         return new String(SignedJson.write(this, cluster.pki().signer()), StandardCharsets.UTF_8);
     }
 
-    boolean newerThan(ClusterRecord record) {
+    public boolean newerThan(ClusterRecord record) {
         return incarnation.isNewerThan(record.incarnation());
     }
 
@@ -96,7 +96,7 @@ public record RestoreAnnotation(
     }
 
     /// Records a restore that another pod or machine has begun or finished.
-    void catchUp(AdoptedCluster cluster) throws IOException, InterruptedException {
+    public void catchUp(AdoptedCluster cluster) throws IOException, InterruptedException {
         if (update(cluster).isPresent()) {
             var _ = DataReplacement.update(cluster.state(), () -> update(cluster));
         }

@@ -43,6 +43,7 @@ import dev.quorate.restore.adopted.MarkedData;
 import org.jspecify.annotations.Nullable;
 
 import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -206,8 +207,7 @@ public final class StatefulSetDriver implements InPlaceDriver {
 
     @Override
     public DataReport report() throws IOException, InterruptedException {
-        boolean scaledDown = api.statefulSet().at("/spec/replicas").asInt(1) == 0;
-        return scaledDown ? report(false) : report(cluster.observe(PROBE_TIMEOUT));
+        return isScaledUp() ? report(cluster.observe(PROBE_TIMEOUT)) : report(false);
     }
 
     @Override
@@ -448,7 +448,7 @@ public final class StatefulSetDriver implements InPlaceDriver {
                                 jobs.stage(set.pod(member.host()), incarnation, directory));
             }
             case STOP -> steps.run(STOP, lock, this::stop);
-            case SWAP -> steps.run(SWAP, lock, () -> swap(incarnation));
+            case SWAP -> steps.run(SWAP, lock, () -> swap(incarnation, source));
             case START -> steps.run(START, lock, () -> start(request));
             case PUBLISH -> {
                 lock.check();
@@ -466,24 +466,33 @@ public final class StatefulSetDriver implements InPlaceDriver {
         }
     }
 
-    /// Scales the StatefulSet and writes the annotation in one request, which fails if either has
-    /// changed since the checks.
+    /// Scales the StatefulSet and writes the annotation in one request.
     private void save(int replicas, boolean finished) throws IOException, InterruptedException {
+        ObjectNode patch = annotationPatch(/* started= */ replicas > 0, finished);
+        patch.putObject("spec").put("replicas", replicas);
+        send(patch, /* stopping= */ replicas == 0);
+    }
+
+    private ObjectNode annotationPatch(boolean started, boolean finished) throws IOException {
         var record = cluster.record();
         var annotation =
                 new RestoreAnnotation(
                         record.incarnation(),
                         record.origin(),
-                        replicas > 0,
+                        started,
                         finished,
                         record.inPlace().orElseThrow(),
                         set.peers());
         var patch = JsonNodeFactory.instance.objectNode();
-        patch.putObject("spec").put("replicas", replicas);
         patch.withObject("/metadata/annotations")
                 .put(RestoreAnnotation.KEY, annotation.text(cluster));
+        return patch;
+    }
+
+    /// Patches the StatefulSet. The request fails if it has changed since the checks.
+    private void send(ObjectNode patch, boolean stopping) throws IOException, InterruptedException {
         for (int attempt = 1; ; attempt++) {
-            patch.withObject("/metadata").put("resourceVersion", unchanged(replicas == 0));
+            patch.withObject("/metadata").put("resourceVersion", unchanged(stopping));
             var response =
                     api.client().send("PATCH", api.path("statefulsets", api.spec().name()), patch);
             if (response.status() != 409 || attempt == CONFLICTS_MAX) {
@@ -511,22 +520,35 @@ public final class StatefulSetDriver implements InPlaceDriver {
     }
 
     private boolean requireStopped() throws InterruptedException {
-        if (api.statefulSet().at("/spec/replicas").asInt(1) > 0) {
-            throw api.refusal(
-                    "another client has scaled it up during the restore",
-                    api.kubectl(
-                            "get statefulset %s --show-managed-fields -o yaml  # names that client; pause it"
-                                    .formatted(api.spec().name())));
+        if (isScaledUp()) {
+            throw scaledUpByAnother();
         }
         return false;
     }
 
-    private void swap(Incarnation incarnation) throws IOException, InterruptedException {
+    private boolean isScaledUp() throws InterruptedException {
+        return api.statefulSet().at("/spec/replicas").asInt(1) > 0;
+    }
+
+    private OperatorException scaledUpByAnother() {
+        return api.refusal(
+                "another client has scaled it up during the restore",
+                api.kubectl(
+                        "get statefulset %s --show-managed-fields -o yaml  # names that client; pause it"
+                                .formatted(api.spec().name())));
+    }
+
+    private void swap(Incarnation incarnation, ReplacementSnapshot source)
+            throws IOException, InterruptedException {
         var report = report();
-        var _ = requireStopped();
-        // The operator may have stopped the pods, and then nothing has been saved yet.
+        // The operator may have stopped the pods, and then nothing has been saved yet. This request
+        // does not scale, because that would hide pods that have started since the report.
         pods.leaveOut(leftOut());
-        save(0, false);
+        send(annotationPatch(/* started= */ false, /* finished= */ false), /* stopping= */ true);
+        if (isScaledUp()) {
+            steps.discardComparison(source);
+            throw scaledUpByAnother();
+        }
         try {
             onAll(
                     placed(),
@@ -539,6 +561,9 @@ public final class StatefulSetDriver implements InPlaceDriver {
                                 old.isNone() ? "unknown" : old.text());
                     });
         } catch (OperatorException failed) {
+            if (isScaledUp()) {
+                steps.discardComparison(source);
+            }
             // If a controller has started the pods, old and restored members would join each other.
             stop();
             throw failed;

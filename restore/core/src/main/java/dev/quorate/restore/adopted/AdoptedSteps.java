@@ -30,6 +30,7 @@ import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.JournalEntry.Type;
 import dev.quorate.manager.state.LockManager.HeldLock;
@@ -195,7 +196,7 @@ public final class AdoptedSteps {
         lock.check();
         var writer = journal(lock);
         writer.unplanned(Type.INTENT, step.summary, "", clock.instant());
-        var begun = Stopwatch.start();
+        var begun = Stopwatch.start(cluster.clock());
         try {
             action.run();
         } catch (OperatorException failed) {
@@ -204,6 +205,16 @@ public final class AdoptedSteps {
         }
         writer.unplanned(Type.DONE, step.summary, "", clock.instant());
         notes.done("%s (%s)".formatted(step.completed, Text.duration(begun.elapsed())));
+    }
+
+    /// Deletes the snapshot of a recovery or an undo, so that the next run compares the sources
+    /// again. A driver calls this when it sees that somebody has started the old members, and
+    /// before it stops them: afterwards, nothing shows that they may have accepted more writes.
+    public void discardComparison(ReplacementSnapshot source) throws IOException {
+        ClusterRecord record = cluster.record();
+        if (record.inPlace().orElseThrow().source().isPresent()) {
+            source.delete(record.incarnation());
+        }
     }
 
     /// Ends the operation in the journal.
@@ -255,7 +266,7 @@ public final class AdoptedSteps {
     /// @throws OperatorException at once if the members reject Quorate's certificate or login
     public Optional<Problem> awaitMembers(Deadline deadline, FanOut.Each<ClusterView> check)
             throws IOException, InterruptedException {
-        var memberWait = Deadline.after(MEMBER_WAIT);
+        var memberWait = Deadline.after(MEMBER_WAIT, cluster.clock());
         while (true) {
             var view = cluster.observe(Duration.ofSeconds(2));
             check.run(view);
@@ -267,7 +278,7 @@ public final class AdoptedSteps {
             boolean anyStarting =
                     silent.stream().anyMatch(voter -> Rejection.by(voter, view).isEmpty());
             if (silent.size() == view.voters().size()) {
-                memberWait = Deadline.after(MEMBER_WAIT);
+                memberWait = Deadline.after(MEMBER_WAIT, cluster.clock());
             } else if (!anyStarting || memberWait.expired()) {
                 for (var member : silent) {
                     notes.warning(whyUnverified(member, view));
@@ -279,7 +290,7 @@ public final class AdoptedSteps {
                         new Problem(
                                 "etcd did not become healthy in time" + view.endpointProblem()));
             }
-            Deadline.pause(POLL_INTERVAL);
+            cluster.clock().pause(POLL_INTERVAL);
         }
     }
 
