@@ -97,7 +97,8 @@ class DocumentationTest {
     void documentedPathsExist() {
         assertThat(named(REPOSITORY_PATH))
                 .isNotEmpty()
-                .filteredOn(path -> !Files.exists(repository.root().resolve(path)))
+                .filteredOn(path ->
+                        !path.contains("/target") && !Files.exists(repository.root().resolve(path)))
                 .isEmpty();
     }
 

@@ -2,18 +2,13 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.claim.SettingsConfirmation;
-import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.observe.NodeView.Activity;
 import dev.quorate.manager.simulation.ModelNode;
 import dev.quorate.manager.simulation.ModelOwner;
 import dev.quorate.manager.simulation.ModelSite;
 import dev.quorate.manager.simulation.Violation;
 import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
-import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.codec.SpecReader;
-import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Directories;
 
@@ -23,21 +18,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /// An adopted cluster of three members under writes, with its owner. Node 2 is the leader.
 final class AdoptedStory {
     /// Longer than the grace period and every timeout of the daemon.
     static final int QUIET_SECONDS = 90;
 
-    private static final String STATEFUL_SET =
-            ", statefulSet: {namespace: db, name: etcd, image: quorate}";
     private static final int WAIT_SECONDS_MAX = 240;
     private static final Duration WRITE_INTERVAL = Duration.ofMillis(700);
 
@@ -58,9 +48,7 @@ final class AdoptedStory {
         this.deployment = deployment;
         site = deployment.site;
         manager = deployment.manager;
-        owner = site.install(installation, 3);
-        deployment.owner = Optional.of(owner);
-        owner.moveLeader(2);
+        owner = deployment.install(installation);
         site.every(WRITE_INTERVAL, this::write);
         deployment.pass(20);
     }
@@ -109,53 +97,17 @@ final class AdoptedStory {
                 host.localDataDir());
     }
 
-    /// Registers the cluster directly, because `cluster adopt` discovers the nodes over SSH. Each
-    /// manager has its own store.
+    /// Registers the cluster. Each manager has its own store.
     void adopt(ModelManager adopter, InstallationKind installation, int hosts) throws IOException {
-        String endpoints =
-                IntStream.rangeClosed(1, 3)
-                        .mapToObj(node ->
-                                "\"https://192.0.2.%d:%d\""
-                                        .formatted(node, deployment.endpoint(node).port()))
-                        .collect(Collectors.joining(", "));
-        String nodes =
-                IntStream.rangeClosed(1, hosts)
-                        .mapToObj(node ->
-                                "{name: h%1$d, address: 192.0.2.%1$d, ssh: {host: 127.0.0.%1$d, port: 1}}"
-                                        .formatted(node))
-                        .collect(Collectors.joining(", "));
         Path store =
                 Files.createDirectories(
                         adopter.deposed
                                 ? deployment.root.resolve("other-store")
                                 : deployment.store());
-        boolean pods = installation == InstallationKind.STATEFULSET;
-        String yaml =
-                """
-                apiVersion: quorate.dev/v1
-                kind: EtcdCluster
-                metadata: {name: prod}
-                spec:
-                  external: {endpoints: [%s], installation: %s%s}
-                  backup: {store: "file://%s"}
-                """
-                        .formatted(
-                                endpoints, installation.label(), pods ? STATEFUL_SET : "", store);
-        if (hosts > 0 && !pods) {
-            yaml += "  hosts: [%s]\n".formatted(nodes);
-        }
-        var registry =
-                new ClusterRegistry(
-                        ManagerState.open(adopter.stateRoot()),
-                        new ModelPorts(deployment, "adopt").ports().connector(),
-                        deployment.random);
-        registry.adopt(
-                        (AdoptedSpec) new SpecReader(store).readStored("spec", yaml).orThrow(),
-                        Map.of(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        SettingsConfirmation.NONE)
-                .close();
+        deployment.adopt(
+                adopter,
+                deployment.adoptedSpec(installation, hosts)
+                        + "  backup: {store: \"file://%s\"}\n".formatted(store));
     }
 
     /// Replaces Quorate's pod with one that has an empty state.

@@ -1,21 +1,29 @@
 package dev.quorate.tests.simulation;
 
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.certs.SigningKey;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.claim.SettingsConfirmation;
+import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.simulation.MemberImage;
 import dev.quorate.manager.simulation.ModelOwner;
 import dev.quorate.manager.simulation.ModelSite;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
+import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.statefulset.RestoreAnnotation;
 import dev.quorate.tests.local.gameday.Application;
 import dev.quorate.tests.local.gameday.GameDay;
+import dev.quorate.tests.local.gameday.Manager;
 import dev.quorate.tests.local.gameday.Scenario;
 import dev.quorate.tests.local.gameday.Site;
 import dev.quorate.tests.support.Directories;
@@ -30,6 +38,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.UUID;
@@ -43,6 +52,9 @@ final class Deployment implements Site, AutoCloseable {
 
     /// Stands for [#root] in expected output, and has its length.
     static final String SHOWN_ROOT = "/var/lib/quorate";
+
+    private static final String POD_KEY = "signing-key.pem";
+    private static final String ESCROWED_STATE = "escrowed";
 
     /// Restores check for several hundred MiB, although the model's files are tiny.
     private static final long MEMORY_BYTES_MIN = 4L << 30;
@@ -66,9 +78,13 @@ final class Deployment implements Site, AutoCloseable {
 
     private final UnaryOperator<String> yaml;
     private boolean wiped;
+    private InstallationKind installation = InstallationKind.OTHER;
 
     /// Present if Quorate has not created the cluster.
     Optional<ModelOwner> owner = Optional.empty();
+
+    /// The last restore of the owner's StatefulSet.
+    Optional<RestoreAnnotation> annotation = Optional.empty();
 
     /// The host whose member reports another HashKV than its data has, or 0.
     int wrongHashOn;
@@ -178,6 +194,107 @@ final class Deployment implements Site, AutoCloseable {
         storeAudit = new StoreAudit(site);
     }
 
+    /// Returns a deployment whose cluster an owner has installed.
+    static Deployment installed(long seed, InstallationKind kind) throws IOException {
+        var deployment = new Deployment(seed, AdoptedStory::withOwnAddress);
+        var _ = deployment.install(kind);
+        return deployment;
+    }
+
+    /// Lets an owner install three members. Node 2 is the leader.
+    ModelOwner install(InstallationKind kind) {
+        ModelOwner installer = site.install(kind, 3);
+        installer.moveLeader(2);
+        installation = kind;
+        owner = Optional.of(installer);
+        return installer;
+    }
+
+    /// Returns a spec to which more keys of `spec` can be appended.
+    ///
+    /// @param hosts the number of nodes in it
+    String adoptedSpec(InstallationKind kind, int hosts) {
+        List<String> endpoints =
+                IntStream.rangeClosed(1, 3)
+                        .mapToObj(node ->
+                                "\"https://192.0.2.%d:%d\"".formatted(node, endpoint(node).port()))
+                        .toList();
+        List<String> nodes =
+                IntStream.rangeClosed(1, hosts)
+                        .mapToObj(node ->
+                                "{name: h%1$d, address: 192.0.2.%1$d, ssh: {host: 127.0.0.%1$d, port: 1}}"
+                                        .formatted(node))
+                        .toList();
+        boolean pods = kind == InstallationKind.STATEFULSET;
+        String spec =
+                """
+                apiVersion: quorate.dev/v1
+                kind: EtcdCluster
+                metadata: {name: prod}
+                spec:
+                  external: {endpoints: %s, installation: %s%s}
+                """
+                        .formatted(
+                                endpoints,
+                                kind.label(),
+                                pods
+                                        ? ", statefulSet: {namespace: db, name: etcd, image:"
+                                                + " quorate}"
+                                        : "");
+        return pods || hosts == 0 ? spec : spec + "  hosts: %s\n".formatted(nodes);
+    }
+
+    /// Registers an adopted cluster directly, because `cluster adopt` discovers the nodes over SSH.
+    void adopt(ModelManager adopter, String spec) throws IOException {
+        var registry =
+                new ClusterRegistry(
+                        ManagerState.open(adopter.stateRoot()),
+                        new ModelPorts(this, "adopt").ports().connector(),
+                        random);
+        registry.adopt(
+                        (AdoptedSpec) new SpecReader(store()).readStored("spec", spec).orThrow(),
+                        Map.of(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        SettingsConfirmation.NONE)
+                .close();
+    }
+
+    @Override
+    public boolean adopted() {
+        return owner.isPresent();
+    }
+
+    boolean hasPods() {
+        return installation == InstallationKind.STATEFULSET;
+    }
+
+    /// The manager of a StatefulSet is a pod, which gets its spec and its key at each start.
+    @Override
+    public void register(Manager ignored, Path spec) throws IOException, InterruptedException {
+        if (hasPods()) {
+            SigningKey.create().save(root.resolve(POD_KEY));
+            manager.register(spec, root.resolve(POD_KEY)).expect(0);
+        } else if (adopted()) {
+            adopt(manager, Files.readString(spec));
+            manager.copyState(root.resolve(ESCROWED_STATE));
+        } else {
+            Site.super.register(manager, spec);
+        }
+    }
+
+    /// Replaces the manager of an adopted cluster with one that knows nothing of any restore: a new
+    /// pod, or a machine with the state that the escrow has.
+    void replaceManager() throws IOException {
+        manager.log("the manager loses its state");
+        if (hasPods()) {
+            manager.loseState();
+            manager.register(root.resolve("prod.yaml"), root.resolve(POD_KEY)).expect(0);
+        } else {
+            manager.rollBackState(root.resolve(ESCROWED_STATE));
+        }
+    }
+
     /// Creates the cluster, takes its first backup, and starts the client.
     GameDay create(Scenario scenario) throws Exception {
         return new GameDay(scenario, this, manager, root);
@@ -229,6 +346,9 @@ final class Deployment implements Site, AutoCloseable {
     /// The ports are never opened, and the data directories are never created.
     @Override
     public String spec() {
+        if (adopted()) {
+            return adoptedSpec(installation, 3);
+        }
         return yaml.apply(
                 new Site.Local(
                                 Path.of(System.getProperty("java.io.tmpdir"))

@@ -16,6 +16,7 @@ import java.util.OptionalLong;
 /// Writes to the model's members, to one after the other.
 final class ModelApplication extends Application {
     private static final Duration WRITE_INTERVAL = Duration.ofMillis(700);
+    private static final int FIRST_WRITE = 0;
     private static final int PROGRESS_SECONDS_MAX = 60;
 
     private final Deployment deployment;
@@ -40,9 +41,21 @@ final class ModelApplication extends Application {
 
     private long put(int host) {
         int id = writes++;
+        boolean counts = !hasStartedEmpty(host);
         OptionalLong revision = deployment.site.write(host, id);
-        revision.ifPresent(at -> acknowledged.put(MemberFiles.key(id), at));
+        if (counts) {
+            revision.ifPresent(at -> acknowledged.put(MemberFiles.key(id), at));
+        }
         return revision.orElse(0);
+    }
+
+    /// Returns whether a host serves in a cluster that an owner's members have formed on empty
+    /// disks. The writes to such a cluster are expected to be lost.
+    boolean hasStartedEmpty(int host) {
+        return deployment.adopted()
+                && !acknowledged.isEmpty()
+                && deployment.site.serves(host)
+                && !deployment.site.served(host).keys().writes().containsValue(FIRST_WRITE);
     }
 
     @Override

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 
@@ -177,6 +178,25 @@ final class ModelManager extends Manager {
         });
         awaitExit(model.program, List.of(command));
         return logged(result.get());
+    }
+
+    /// Code that runs in place of a command.
+    interface Process {
+        void run(ModelPorts model, Services services) throws Exception;
+    }
+
+    /// Runs code in a process of this manager.
+    void runInProcess(Process process) throws Exception {
+        var model = new ModelPorts(deployment, "command", deposed);
+        var services = new Services(Map.of("QUORATE_HOME", stateRoot().toString()), model.ports());
+        var task =
+                new FutureTask<>(() -> {
+                    process.run(model, services);
+                    return true;
+                });
+        model.program.start(task::run);
+        awaitExit(model.program, List.of("a test"));
+        task.get();
     }
 
     private void awaitExit(ModelProgram program, List<String> command) {

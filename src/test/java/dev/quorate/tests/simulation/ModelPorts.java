@@ -8,6 +8,8 @@ import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.adoption.ConnectionCheck;
 import dev.quorate.app.adoption.EtcdChecks;
+import dev.quorate.app.recovery.Installations;
+import dev.quorate.app.wiring.InstalledNodes;
 import dev.quorate.app.wiring.Ports;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;
@@ -38,6 +40,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
@@ -68,7 +71,12 @@ final class ModelPorts {
                         : deployment.site.newProgram(name);
     }
 
+    ModelInstallation installation() {
+        return new ModelInstallation(deployment, program, this::copyData);
+    }
+
     Ports ports() {
+        Installations installations = _ -> Optional.of(installation());
         return new Ports(
                 new ClusterConnector(
                                 credentials -> new DataClient(deployment, this, credentials),
@@ -77,11 +85,9 @@ final class ModelPorts {
                                                 owner, deployment.tls::installed, this::copyData),
                                 program.fanOut(),
                                 new VirtualClock())
-                        .withNodes((manager, _) ->
-                                program.nodes(
-                                        deployment.owner.orElseThrow(), manager, this::copyData)),
+                        .withNodes(new InstalledNodes(installations, Map.of(), new VirtualClock())),
                 root -> new ManagerState(root, new ModelState(new FileStateStore(root), program)),
-                _ -> Optional.empty(),
+                installations,
                 (address, settings) ->
                         new Store(
                                 deployment.stores.wrap(

@@ -152,6 +152,18 @@ class PlantedServiceBugsTest {
                             "regressionSeedsPass"),
                     new Bug(
                             "recovery/QuorumStarter",
+                            "progress.done(node.restart());",
+                            "",
+                            AdoptedRecoveryScenariosTest.class,
+                            "stoppedUnitsAreStartedInsteadOfReplaced"),
+                    new Bug(
+                            "recovery/SurvivorBlocker",
+                            "selected = selectAgain(selected);",
+                            "",
+                            AdoptedRecoveryScenariosTest.class,
+                            "podsAreNotBlockedIfTheirQuorumReturnsAtThePrompt"),
+                    new Bug(
+                            "recovery/QuorumStarter",
                             "!members.isEmpty()",
                             "false",
                             RecoveryScenariosTest.class,

@@ -3,6 +3,7 @@ package dev.quorate.tests.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.simulation.MemberImage;
+import dev.quorate.manager.simulation.ModelNode;
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.simulation.ModelSite;
 import dev.quorate.tests.local.gameday.Scenario;
@@ -26,7 +27,9 @@ import java.util.regex.Pattern;
 /// the model has quorum.
 ///
 /// A step is the prompt, a side effect, or the copy of a member's data. A seed selects the outage,
-/// the command, and the steps before which the faults change.
+/// the command, and the steps before which the faults change. For an adopted cluster, its owner may
+/// also start the members that Quorate has stopped, and a killed command may take the manager's
+/// state with it.
 final class RecoveryDay {
     private static final Pattern NO_LOSS = Pattern.compile("(?m)^Data loss +none:");
     private static final Pattern RESULT = Pattern.compile("Restored revision");
@@ -79,6 +82,8 @@ final class RecoveryDay {
     private boolean changedBeforePrompt;
     private boolean prompted;
     private boolean gaveUpHosts;
+    private boolean changed;
+    private boolean losesState;
 
     RecoveryDay(Story story, long seed) {
         this.story = story;
@@ -89,7 +94,10 @@ final class RecoveryDay {
     }
 
     void play() throws Exception {
-        if (random.nextInt(5) == 0) {
+        if (deployment.adopted()) {
+            // The first write must be in every backup; see ModelApplication.
+            deployment.pass(3);
+        } else if (random.nextInt(5) == 0) {
             story.run("cluster scale 5").expect(0);
         }
         Command command =
@@ -99,6 +107,10 @@ final class RecoveryDay {
         String line = prepare(command);
         boolean majorityLostBefore = 2 * lostLogs.size() > members.size();
         planChanges();
+        if (deployment.hasPods() && command == Command.RECOVERY) {
+            deployment.copiedData =
+                    (host, _) -> requireBlocked(Integer.parseInt(host.substring(1)));
+        }
 
         CommandRun last = runAndFollowRefusals(line);
 
@@ -134,10 +146,14 @@ final class RecoveryDay {
         }
         return switch (command) {
             case RECOVERY -> "dr recover-quorum";
-            case RECOVERY_FROM_MEMBER -> "dr recover-quorum --from prod-" + pick(members);
+            case RECOVERY_FROM_MEMBER -> "dr recover-quorum --from " + nameOf(pick(members));
             case UNDO -> "restore undo";
             case RESTORE -> restore;
         };
+    }
+
+    private String nameOf(int host) {
+        return deployment.owner.map(owner -> owner.name(host)).orElse("prod-" + host);
     }
 
     private void loseQuorum() {
@@ -176,11 +192,25 @@ final class RecoveryDay {
         });
     }
 
+    /// A pod that still runs could join empty ones, which would overwrite its log (ADR 7).
+    private void requireBlocked(int host) {
+        if (!changed && site.runs(host) && !site.serves(host)) {
+            site.violate("blocked-before-read: the data of a running pod is compared");
+        }
+    }
+
     private void change(ModelProgram program) {
+        changed = true;
+        if (deployment.adopted() && !hasNewMembers() && random.nextInt(4) == 0) {
+            startAsOwner(program);
+            return;
+        }
+
         List<Open> curable = open.stream().filter(each -> each.fault() != Fault.DISK_LOST).toList();
         int choice = random.nextInt(16);
         if (choice == 0) {
             deployment.manager.log("the command is killed");
+            losesState = deployment.adopted() && random.nextBoolean();
             program.kill();
             return;
         }
@@ -196,6 +226,15 @@ final class RecoveryDay {
             begin(pick(List.of(Fault.values())), hosts);
         }
         // An election takes a second or two, and the client then writes again.
+        program.sleep(Duration.ofMillis(random.nextInt(6000)));
+    }
+
+    /// The owner ignores the blocks, and the members may accept writes again. Once a member has
+    /// restored data, that would mix two histories, which nothing can repair.
+    private void startAsOwner(ModelProgram program) {
+        List<Integer> hosts = shuffledMembers().subList(0, random.nextInt(1, members.size() + 1));
+        deployment.manager.log("the owner starts " + hosts);
+        hosts.forEach(deployment.owner.orElseThrow()::forceStart);
         program.sleep(Duration.ofMillis(random.nextInt(6000)));
     }
 
@@ -221,7 +260,7 @@ final class RecoveryDay {
     private Runnable begin(Fault fault, int host) {
         return switch (fault) {
             case FROZEN -> site.freeze(host);
-            case KILLED -> site.crash(host);
+            case KILLED -> crash(host);
             case POWERED_OFF -> site.powerOff(host);
             case CLIENT_PORT_BLOCKED -> site.cutFromManager(host);
             case SSH_BLOCKED -> site.cutManagement(host);
@@ -235,6 +274,20 @@ final class RecoveryDay {
         };
     }
 
+    /// Kubernetes restarts a killed pod at once, so only a crash loop keeps it down.
+    private Runnable crash(int host) {
+        if (deployment.hasPods()) {
+            site.crashLoop(host);
+            return () -> site.endCrashLoop(host);
+        }
+        if (deployment.adopted()) {
+            ModelNode node = deployment.owner.orElseThrow().node(host);
+            node.stop();
+            return node::start;
+        }
+        return site.crash(host);
+    }
+
     private void end(Open fault) {
         deployment.manager.log("%s ends on %s".formatted(fault.fault(), fault.hosts()));
         open.remove(fault);
@@ -242,9 +295,15 @@ final class RecoveryDay {
     }
 
     private boolean hasNewMembers() {
-        return Site.HOSTS.stream()
-                .flatMap(host -> site.applied(host).stream())
-                .anyMatch(member -> member.clusterId() != oldCluster);
+        return Site.HOSTS.stream().anyMatch(this::hasNewMember);
+    }
+
+    /// The restored members of an adopted cluster keep its ID.
+    private boolean hasNewMember(int host) {
+        if (deployment.adopted()) {
+            return deployment.owner.orElseThrow().hasRestoredData(host);
+        }
+        return site.applied(host).filter(member -> member.clusterId() != oldCluster).isPresent();
     }
 
     /// The operator overrides silent members without a check, which must be safe. Unreachable hosts
@@ -253,8 +312,25 @@ final class RecoveryDay {
             throws IOException, InterruptedException {
         String line = command;
         for (int attempt = 1; ; attempt++) {
-            boolean serving = !deployment.serving().isEmpty();
+            boolean serving =
+                    !deployment.serving().stream()
+                            .allMatch(deployment.application::hasStartedEmpty);
+            boolean onlyStopped =
+                    !deployment.hasPods()
+                            && open.stream().allMatch(each -> each.fault() == Fault.KILLED);
             CommandRun run = story.run(line);
+            if (losesState) {
+                losesState = false;
+                deployment.replaceManager();
+            }
+            if (attempt == 1
+                    && line.equals("dr recover-quorum")
+                    && onlyStopped
+                    && !changedBeforePrompt) {
+                assertThat(run.err())
+                        .as("restart-before-replacing: every member had its data")
+                        .doesNotContain("Type the cluster name");
+            }
             if (attempt == 1 && line.startsWith("dr ") && serving && !changedBeforePrompt) {
                 assertThat(run.err())
                         .as("silence-is-not-failure: the cluster had quorum")
@@ -306,9 +382,7 @@ final class RecoveryDay {
                     .isFalse();
             var acknowledged = new HashMap<>(deployment.application.acknowledged());
             for (int host : Site.HOSTS) {
-                if (site.applied(host)
-                        .filter(member -> member.clusterId() != oldCluster)
-                        .isPresent()) {
+                if (hasNewMember(host)) {
                     acknowledged.keySet().removeAll(deployment.application.on(host).keySet());
                 }
             }

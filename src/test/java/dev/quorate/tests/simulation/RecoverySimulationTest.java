@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.manager.simulation.Violation;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.tests.local.gameday.GameDay;
 import dev.quorate.tests.local.gameday.Scenario;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -21,39 +24,62 @@ import java.util.stream.Gatherers;
 @Tag("sampled")
 @Tag("simulation")
 class RecoverySimulationTest {
+    enum Kind {
+        MANAGED,
+        NODES,
+        PODS;
+
+        Deployment deploy(long seed) throws IOException {
+            return switch (this) {
+                case MANAGED -> new Deployment(seed);
+                case NODES -> Deployment.installed(seed, InstallationKind.SYSTEMD);
+                case PODS -> Deployment.installed(seed, InstallationKind.STATEFULSET);
+            };
+        }
+    }
+
     @Test
     @Tag("seeds")
     void losesNoWriteThatASurvivorHasWhileFaultsBeginAndEnd() {
 
-        List<String> failures =
-                TestTier.seeds("simulation.recoveries", 1, 2, 8, 200).stream()
-                        .gather(
-                                Gatherers.mapConcurrent(
-                                        Runtime.getRuntime().availableProcessors(),
-                                        RecoverySimulationTest::failureOf))
-                        .flatMap(Optional::stream)
-                        .toList();
+        assertThat(failures(TestTier.seeds("simulation.recoveries", 1, 2, 8, 200), Kind.MANAGED))
+                .isEmpty();
+    }
 
-        assertThat(failures).isEmpty();
+    @ParameterizedTest
+    @EnumSource(names = {"NODES", "PODS"})
+    @Tag("seeds")
+    void adoptedClusterLosesNoWriteThatASurvivorHas(Kind kind) {
+        assertThat(failures(TestTier.seeds("simulation.recoveries", 1, 2, 8, 200), kind)).isEmpty();
+    }
+
+    private static List<String> failures(List<Long> seeds, Kind kind) {
+        return seeds.stream()
+                .gather(
+                        Gatherers.mapConcurrent(
+                                Runtime.getRuntime().availableProcessors(),
+                                (Long seed) -> failureOf(seed, kind)))
+                .flatMap(Optional::stream)
+                .toList();
     }
 
     /// `PlantedServiceBugsTest` relies on these seeds. In the first, members accept writes after
     /// the plan. In the second, they serve behind a blocked client port.
     @Test
     void seedsWithAHiddenQuorumPass() {
-        assertThat(failureOf(28)).isEmpty();
-        assertThat(failureOf(23)).isEmpty();
+        assertThat(failureOf(28, Kind.MANAGED)).isEmpty();
+        assertThat(failureOf(23, Kind.MANAGED)).isEmpty();
     }
 
     /// With this seed, the member that an interrupted `--from` names loses its disk.
     @Test
     void lossOfTheNamedSourceLeavesAWayForward() {
-        assertThat(failureOf(306_695_592)).isEmpty();
+        assertThat(failureOf(306_695_592, Kind.MANAGED)).isEmpty();
     }
 
     /// Returns the first line of the failure, and saves its transcript.
-    private static Optional<String> failureOf(long seed) {
-        try (var deployment = new Deployment(seed)) {
+    private static Optional<String> failureOf(long seed, Kind kind) {
+        try (Deployment deployment = kind.deploy(seed)) {
             Scenario setUp = Scenario.setUpOnly(seed % 2 == 0, seed % 3 == 0);
             try (GameDay day = deployment.create(setUp)) {
                 new RecoveryDay(new Story(deployment, day), seed).play();
@@ -62,7 +88,10 @@ class RecoverySimulationTest {
                 return Optional.of(
                         "%s, or replay with -Dtests.seed=%d -Dsimulation.recoveries=1"
                                 .formatted(
-                                        deployment.saveFailure("recovery-" + seed, setUp, failed),
+                                        deployment.saveFailure(
+                                                "recovery-%s-%d".formatted(kind, seed),
+                                                setUp,
+                                                failed),
                                         seed));
             }
         } catch (IOException failed) {

@@ -2,15 +2,12 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.claim.SettingsConfirmation;
-import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.simulation.Violation;
-import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecWriter;
-import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.local.gameday.GameDay;
 import dev.quorate.tests.local.gameday.Manager;
 import dev.quorate.tests.local.gameday.Scenario;
@@ -24,8 +21,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
@@ -59,6 +54,11 @@ final class Story {
                         "%s\n%s".formatted(deployment.manager.transcript(), failed), failed);
             }
         }
+    }
+
+    /// Plays a script on a cluster that Quorate has adopted.
+    static void playAdopted(InstallationKind kind, Script script) throws IOException {
+        play(Deployment.installed(1, kind), script);
     }
 
     /// Plays a script on servers.
@@ -184,21 +184,7 @@ final class Story {
                   backup: {store: "file://%s"}
                 """
                         .formatted(deployment.endpoint(1), deployment.store());
-        var registry =
-                new ClusterRegistry(
-                        ManagerState.open(deployment.home()),
-                        new ModelPorts(deployment, "adopt").ports().connector(),
-                        deployment.random);
-        registry.adopt(
-                        (AdoptedSpec)
-                                new SpecReader(deployment.store())
-                                        .readStored("spec", yaml)
-                                        .orThrow(),
-                        Map.of(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        SettingsConfirmation.NONE)
-                .close();
+        deployment.adopt(deployment.manager, yaml);
         run("backup now").expect(0);
     }
 }

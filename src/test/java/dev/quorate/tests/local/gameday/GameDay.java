@@ -81,15 +81,8 @@ public final class GameDay implements AutoCloseable {
         if (scenario.encrypted()) {
             spec += "    encryption: %s\n".formatted(recipients(identity));
         }
-        manager.run(
-                        List.of(
-                                "cluster",
-                                "create",
-                                "prod",
-                                "-f",
-                                Files.writeString(root.resolve("prod.yaml"), spec).toString()))
-                .expect(0);
-        if (!(site instanceof Site.Units)) {
+        site.register(manager, Files.writeString(root.resolve("prod.yaml"), spec));
+        if (!site.adopted()) {
             issueCertificate();
         }
         manager.run(List.of("backup", "now", "-c", "prod")).expect(0);
@@ -271,7 +264,8 @@ public final class GameDay implements AutoCloseable {
     public CommandRun run(List<String> command) throws IOException, InterruptedException {
         long revision = application.revision();
         var run = manager.run(command);
-        int prompt = run.err().indexOf("Type the cluster name to confirm: ");
+        // A recovery of pods first asks whether it may block them.
+        int prompt = run.err().lastIndexOf("Type the cluster name to confirm: ");
         if (prompt >= 0) {
             confirmed(command, run.err().substring(0, prompt), revision);
         }

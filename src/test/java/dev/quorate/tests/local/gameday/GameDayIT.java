@@ -96,7 +96,7 @@ class GameDayIT {
     private void play(long seed, Site site) {
         // The members would otherwise outlive a test run that is interrupted.
         Runtime.getRuntime().addShutdownHook(new Thread(this::killMembers));
-        var scenario = site instanceof Site.Units ? Scenario.of(seed).adopted() : Scenario.of(seed);
+        var scenario = site.adopted() ? Scenario.of(seed).adopted() : Scenario.of(seed);
         var manager = new RealManager(quorate);
         try (var day = new GameDay(scenario, site, manager, root)) {
             System.out.printf("%s: %s%n", scenario, day.play());

@@ -33,7 +33,8 @@ final class Operator {
     private static final Pattern WORD = Pattern.compile("(?:'[^']*'|[^\\s'])+");
     private static final Pattern PROMPT = Pattern.compile("\\[y/N]|Type the cluster name");
     private static final Pattern REPEAT = Pattern.compile("same command|command again");
-    private static final Pattern UNHEALTHY = Pattern.compile("(?m)^(prod-\\d+) (?!.* healthy )");
+    private static final Pattern UNHEALTHY =
+            Pattern.compile("(?m)^((?:prod-|etcd-?)\\d+) (?!.* healthy )");
 
     /// Runs a command on a terminal.
     interface Console {

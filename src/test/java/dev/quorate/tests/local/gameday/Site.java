@@ -26,6 +26,16 @@ public interface Site {
         return HOSTS;
     }
 
+    /// Returns whether Quorate has not created the cluster, and so has no CAs for it.
+    default boolean adopted() {
+        return false;
+    }
+
+    /// Creates or adopts the cluster.
+    default void register(Manager manager, Path spec) throws IOException, InterruptedException {
+        manager.run(List.of("cluster", "create", "prod", "-f", spec.toString())).expect(0);
+    }
+
     Endpoint endpoint(int host);
 
     boolean hasData(int host);
@@ -149,6 +159,11 @@ public interface Site {
     ///
     /// @param client the directory with the client certificate
     record Units(SystemdEtcd etcd, Path client) implements Site {
+        @Override
+        public boolean adopted() {
+            return true;
+        }
+
         @Override
         public String spec() {
             var hosts = etcd.hosts();

@@ -10,21 +10,13 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.KnownMembers;
-import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.replace.DataReplacementPlanner;
 import dev.quorate.manager.replace.InPlaceDriver;
-import dev.quorate.manager.replace.Phase;
-import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.state.ClusterRecord;
-import dev.quorate.manager.state.ClusterRecord.Request;
-import dev.quorate.manager.state.LockManager.HeldLock;
-import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.restore.ScratchSnapshot;
 import dev.quorate.restore.drill.RestoreReadiness;
-import dev.quorate.restore.install.EtcdutlRestore;
 import dev.quorate.tests.support.AdoptedRelease;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.InProcessCli;
@@ -36,19 +28,16 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /// The behavior that [DataReplacementPlanner] relies on, for every [InPlaceDriver].
 public abstract class InPlaceDriverContract {
-    protected static final ManagedDriver.Options OPTIONS =
+    public static final ManagedDriver.Options OPTIONS =
             new ManagedDriver.Options(
                     "restore", "test", Duration.ofMinutes(15), false, OperationListener.none());
     private static final Duration DEADLINE = Duration.ofMinutes(1);
@@ -167,59 +156,11 @@ public abstract class InPlaceDriverContract {
             if (cluster instanceof AdoptedCluster) {
                 assertThat(target.version()).hasToString(etcdVersion());
             }
-            var old = cluster.record().incarnation();
-            var incarnation =
-                    old.next(services.clusters().registry().incarnation("prod"), Instant.now(), 0);
-            var request =
-                    target.plan(
-                                    incarnation,
-                                    target.version(),
-                                    cluster.observe(Cluster.PROBE_TIMEOUT))
-                            .request();
-            Files.copy(
-                    file, cluster.state().scratch().resolve(cluster.state().snapshot(incarnation)));
-            cluster.state()
-                    .write(
-                            cluster.record()
-                                    .restoring(
-                                            incarnation,
-                                            "",
-                                            new ClusterRecord.InPlace(
-                                                    Instant.now(),
-                                                    Request.UNKNOWN,
-                                                    "restore",
-                                                    request.placements(),
-                                                    0,
-                                                    0,
-                                                    new ClusterRecord.Previous(
-                                                            old, Optional.empty()),
-                                                    Optional.empty())));
-            try (var lock = cluster.lock(Role.OPERATION, "restore", "test");
-                    var source =
-                            new ScratchSnapshot(
-                                    cluster,
-                                    EtcdReleases.on(services.machine())
-                                            .findMinor(target.version())
-                                            .orElseThrow(),
-                                    EtcdutlRestore::forSnapshot)) {
-                stagesAndDiscardsWhileOldMembersRun(target, request, source, lock, old);
-                advancesThroughThePhases(target, request, source, lock);
-            }
+            EtcdBinaries etcd =
+                    EtcdReleases.on(services.machine()).findMinor(target.version()).orElseThrow();
+            new DriverPhases(services, cluster, this::open).verify(target, etcd, file, directory);
 
-            var report = open(cluster).report();
-            assertThat(DataReplacementPlanner.next(request, report, false)).isEqualTo(Phase.DONE);
-            assertThat(report.runs(old)).isFalse();
-            assertThat(report.staged()).isEmpty();
-            var quarantined = report.copiesOf(old);
-            assertThat(quarantined)
-                    .hasSameSizeAs(request.placements())
-                    .allMatch(copy -> copy.quarantine().isPresent());
-            target.fetch(quarantined.getFirst(), directory.resolve("member"));
-            assertThat(directory.resolve("member/snap/db")).isNotEmptyFile();
-            assertThat(directory.resolve("member/wal")).isNotEmptyDirectory();
-
-            // As on a manager that was recovered from an escrow.
-            Files.delete(cluster.state().snapshot(incarnation));
+            // The hosts alone show that the restore has finished.
             quorate.run("cluster", "status", "prod");
             assertThat(cluster.record().state()).isEqualTo(ClusterRecord.State.ACTIVE);
             // These phases have left out the backup of the restored data.
@@ -248,46 +189,5 @@ public abstract class InPlaceDriverContract {
         var variables = new HashMap<>(System.getenv());
         variables.putAll(quorate.environment());
         return variables;
-    }
-
-    private static void stagesAndDiscardsWhileOldMembersRun(
-            InPlaceDriver target,
-            Intent.Restore request,
-            ReplacementSnapshot source,
-            HeldLock lock,
-            Incarnation old)
-            throws Exception {
-        target.apply(Phase.STAGE, request, source, lock);
-        assertThat(DataReplacementPlanner.next(request, target.report(), true))
-                .isEqualTo(Phase.STOP);
-
-        target.discard(request, source, lock);
-
-        var report = target.report();
-        assertThat(DataReplacementPlanner.next(request, report, true)).isEqualTo(Phase.STAGE);
-        assertThat(report.runs(old)).isTrue();
-        assertThat(report.copiesOf(old))
-                .hasSameSizeAs(request.placements())
-                .allMatch(copy -> copy.quarantine().isEmpty());
-    }
-
-    private static void advancesThroughThePhases(
-            InPlaceDriver target, Intent.Restore request, ReplacementSnapshot source, HeldLock lock)
-            throws Exception {
-        var unverified = true;
-        var phase = Phase.STAGE;
-        while (phase != Phase.DONE) {
-            if (phase == Phase.VERIFY) {
-                source.verify();
-                unverified = false;
-            } else {
-                target.apply(phase, request, source, lock);
-                target.apply(phase, request, source, lock);
-            }
-            var next = DataReplacementPlanner.next(request, target.report(), unverified);
-            assertThat(next).isGreaterThan(phase).isNotEqualTo(Phase.LOST);
-            phase = next;
-        }
-        assertThat(unverified).isFalse();
     }
 }

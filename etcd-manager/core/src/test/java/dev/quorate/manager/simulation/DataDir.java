@@ -1,6 +1,7 @@
 package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.simulation.Entry.Change;
+import dev.quorate.manager.spec.value.Incarnation;
 
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -18,6 +19,12 @@ final class DataDir {
     private long revision;
     private Membership config;
     private boolean corrupt;
+
+    /// The files that a restore of an adopted cluster adds: its incarnation, and how far it has
+    /// come.
+    Incarnation mark = new Incarnation("-");
+
+    String progress = "-";
 
     private DataDir(
             long memberId,

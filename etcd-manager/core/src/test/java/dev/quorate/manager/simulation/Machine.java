@@ -53,6 +53,9 @@ final class Machine {
     /// Whether a [ModelNode] starts etcd here, with no start guard.
     boolean hasOwner;
 
+    /// The restored data that waits beside the data of an adopted member.
+    Optional<DataDir> staged = Optional.empty();
+
     private @Nullable DataDir unmounted;
     private boolean joinedOnVolume;
     private @Nullable DataDir copy;
@@ -431,6 +434,7 @@ final class Machine {
         wipe(false);
         record = null;
         quarantined.clear();
+        staged = Optional.empty();
         token = Optional.empty();
     }
 

@@ -56,11 +56,11 @@ public final class ModelOwner {
                 "--initial-cluster-state=" + (kubeadm && node > 1 ? "existing" : "new"));
     }
 
-    private String name(int node) {
+    public String name(int node) {
         return (hasPods() ? "etcd-" : "etcd") + node;
     }
 
-    boolean hasPods() {
+    public boolean hasPods() {
         return installation == InstallationKind.STATEFULSET;
     }
 
@@ -120,6 +120,43 @@ public final class ModelOwner {
         return nodes.get(number - 1);
     }
 
+    /// Returns the nodes with which the cluster was installed.
+    public List<Integer> installed() {
+        return IntStream.rangeClosed(1, members).boxed().toList();
+    }
+
+    /// Sets the replicas of the StatefulSet to none, or to all.
+    public void scale(boolean up) {
+        statefulSet.replicas = up ? members : 0;
+        for (int number : installed()) {
+            if (up) {
+                node(number).pod().scaleUp();
+            } else {
+                node(number).pod().scaleDown();
+            }
+        }
+    }
+
+    /// Starts a member that Quorate has stopped, by deleting the drop-in. For a pod, it scales the
+    /// StatefulSet up, as a GitOps controller does, and releases the pod.
+    public void forceStart(int number) {
+        if (hasPods()) {
+            scale(true);
+            node(number).pod().release();
+        } else {
+            node(number).unblocking().forEach(Runnable::run);
+        }
+    }
+
+    /// Returns whether a node has data in place that a restore has created.
+    public boolean hasRestoredData(int number) {
+        return node(number)
+                .machine()
+                .data()
+                .filter(data -> !data.mark.text().equals("-"))
+                .isPresent();
+    }
+
     NodeInvariants invariants() {
         return invariants;
     }
@@ -135,7 +172,7 @@ public final class ModelOwner {
         invariants.acceptOutage();
     }
 
-    private String peerUrl(int node) {
+    public String peerUrl(int node) {
         return world.machines().get(node - 1).spec().peerUrl();
     }
 

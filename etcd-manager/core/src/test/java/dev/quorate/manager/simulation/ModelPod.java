@@ -32,6 +32,7 @@ public final class ModelPod {
 
     private final World world;
     private final ModelNode node;
+    private boolean scaledDown;
     private boolean finalizer;
     private boolean deleted;
     private boolean stopped;
@@ -97,9 +98,33 @@ public final class ModelPod {
             stopped = false;
             pending = false;
             starts = 0;
-            node.start();
+            if (!scaledDown) {
+                node.start();
+            }
             node.forgetLog();
         }
+    }
+
+    /// Deletes the pod without a successor. A blocked pod remains until it is released.
+    void scaleDown() {
+        scaledDown = true;
+        if (finalizer) {
+            delete();
+        } else {
+            node.stop();
+        }
+    }
+
+    void scaleUp() {
+        scaledDown = false;
+        if (!deleted) {
+            node.start();
+        }
+    }
+
+    /// A deleted pod remains while it is blocked, or its node cannot confirm the stop.
+    public boolean exists() {
+        return !scaledDown || finalizer || !machine().up();
     }
 
     /// Replaces the pod with one that no node takes.

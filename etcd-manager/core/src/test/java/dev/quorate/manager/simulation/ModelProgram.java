@@ -152,6 +152,10 @@ public final class ModelProgram {
         return owner.hasPods() ? new ModelPodHosts(nodes) : nodes;
     }
 
+    public ModelRestoreScripts restoreScripts(ModelOwner owner, DataWriter files) {
+        return new ModelRestoreScripts(world, process, owner, files);
+    }
+
     public FanOut fanOut() {
         return process;
     }

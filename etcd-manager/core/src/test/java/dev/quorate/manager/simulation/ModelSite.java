@@ -206,7 +206,7 @@ public final class ModelSite implements AutoCloseable {
                         .orElseThrow()
                         .peerUrl();
         var data =
-                DataDir.empty(EtcdStartup.idOf(own + clusterToken), EtcdStartup.idOf(clusterToken));
+                DataDir.empty(EtcdStartup.idOf(own + clusterToken), clusterId(peers, clusterToken));
         for (PlanStep.Peer peer : peers) {
             data.append(
                     1,
@@ -224,6 +224,18 @@ public final class ModelSite implements AutoCloseable {
         data.commitNext();
         data.raiseTerm(1);
         world.prepared().put(directory, data);
+    }
+
+    /// An owner's token gives the restored members the ID that a bootstrap gives them.
+    private static long clusterId(List<PlanStep.Peer> peers, String clusterToken) {
+        if (!clusterToken.equals(ModelOwner.DEFAULT_TOKEN)) {
+            return EtcdStartup.idOf(clusterToken);
+        }
+        return EtcdStartup.idOf(
+                peers.stream()
+                        .map(peer -> EtcdStartup.idOf(peer.peerUrl() + clusterToken))
+                        .toList()
+                        .toString());
     }
 
     /// Removes a host's member with `etcdctl`, through another member.
