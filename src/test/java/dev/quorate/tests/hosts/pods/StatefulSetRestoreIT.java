@@ -364,12 +364,7 @@ class StatefulSetRestoreIT {
                         container + ".command[2] = \"--data-dir=/var/lib/etcd/other\"",
                         "data is not in /var/lib/etcd/other");
         for (var refusal : refusals.entrySet()) {
-            kubectl(etcd, "delete statefulset etcd --cascade=orphan");
-            kubernetes
-                    .workstation()
-                    .succeed(
-                            "jq '%s' <<'E' | kubectl create -f -\n%s\nE"
-                                    .formatted(refusal.getKey(), original));
+            recreate(etcd, original, refusal.getKey());
 
             var refused =
                     release.run("restore run -c prod --latest --in-place --confirm prod".split(" "))
@@ -388,8 +383,13 @@ class StatefulSetRestoreIT {
                 succeed(release, "restore run -c prod --latest --in-place --dry-run");
             }
         }
-        kubectl(etcd, "delete statefulset etcd --cascade=orphan");
-        kubernetes.workstation().succeed("kubectl create -f - <<'E'\n%s\nE".formatted(original));
+        // With OrderedReady, the controller neither creates nor deletes a pod while an earlier one
+        // is not ready. The simulation has no model of that.
+        recreate(
+                etcd,
+                original,
+                ".spec.podManagementPolicy = \"OrderedReady\" | del(%s.readinessProbe)"
+                        .formatted(container));
         assertThat(etcd.losses(writer)).isEmpty();
 
         etcd.etcdctl("put", "last", "write");
@@ -406,6 +406,16 @@ class StatefulSetRestoreIT {
 
         assertThat(etcd.losses(writer)).isEmpty();
         assertThat(etcd.etcdctl("get", "last")).contains("write");
+    }
+
+    /// Replaces the StatefulSet, and keeps its pods.
+    ///
+    /// @param change a jq filter for the original object
+    private static void recreate(EtcdStatefulSet etcd, String original, String change) {
+        kubectl(etcd, "delete statefulset etcd --cascade=orphan");
+        kubernetes
+                .workstation()
+                .succeed("jq '%s' <<'E' | kubectl create -f -\n%s\nE".formatted(change, original));
     }
 
     /// Registers the release's cluster on this machine, as the guide describes.
