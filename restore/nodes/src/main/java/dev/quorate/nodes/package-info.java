@@ -1,4 +1,4 @@
-/// Restores an adopted cluster in place on nodes that Quorate reaches over SSH.
+/// The installation of an adopted cluster on nodes that Quorate reaches over SSH.
 @NullMarked
 package dev.quorate.nodes;
 

@@ -1,4 +1,4 @@
-/// Restores the etcd of a StatefulSet in place, through the Kubernetes API.
+/// Repairs and restores the etcd of a StatefulSet, through the Kubernetes API.
 @NullMarked
 package dev.quorate.statefulset;
 
