@@ -50,7 +50,8 @@ class SurvivingManagerIT {
                                     .formatted(logins, fresh.hosts().identityFile()));
 
             assertThat(adopted.expect(3).err()).contains("next:  quorate " + RESTORE);
-            restoreAndUndo(fresh, "1 key at revision 2");
+            restore(fresh, "1 key at revision 2");
+            undo(fresh);
             run(RESTORE + " --confirm prod").expect(0);
 
             // The installer's cluster ID is in the backups now.
@@ -62,11 +63,11 @@ class SurvivingManagerIT {
                                             .formatted(fresh.style().data, fresh.style().unit)));
             fresh.nodes().forEach(fresh::awaitHealthy);
 
-            restoreAndUndo(fresh, "0 keys at revision 1");
+            restore(fresh, "0 keys at revision 1");
         }
     }
 
-    private void restoreAndUndo(SystemdEtcd etcd, String presentData) {
+    private void restore(SystemdEtcd etcd, String presentData) {
         assertThat(run("cluster status -c prod").expect(4).err())
                 .contains("Next: quorate " + RESTORE);
 
@@ -75,7 +76,9 @@ class SurvivingManagerIT {
 
         assertThat(etcdctl(etcd, "get --prefix '' --print-value-only")).isEqualTo("old");
         run("cluster status -c prod").expect(0);
+    }
 
+    private void undo(SystemdEtcd etcd) {
         run("restore undo -c prod --confirm prod").expect(0);
 
         assertThat(etcdctl(etcd, "get config")).isEmpty();

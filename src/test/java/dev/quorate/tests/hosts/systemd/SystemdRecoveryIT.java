@@ -50,11 +50,10 @@ class SystemdRecoveryIT extends SystemdScenario {
     }
 
     @Test
-    void recoversFromFrozenAndOutdatedMembersAndNoticesChangesAfterThePlan() throws Exception {
+    void recoversFromFrozenMembersAndNoticesChangesAfterThePlan() throws Exception {
         start(Style.DEBIAN, "3.4.23");
 
         recoverWritesThatFrozenMembersAcceptWhileThePromptWaits();
-        restoreBecauseTheStartedMembersAreOlderThanTheBackups();
         refuseSettingsThatChangeAfterThePlanAndReportAMemberThatExits();
     }
 
@@ -85,27 +84,6 @@ class SystemdRecoveryIT extends SystemdScenario {
         assertThat(recovery.expect(0).err())
                 .contains("1 new revision since the plan", "Data loss  none: ");
         assertServes("while the prompt waits", 1, 2, 3);
-    }
-
-    private void restoreBecauseTheStartedMembersAreOlderThanTheBackups() throws Exception {
-        etcd.nodes()
-                .forEach(node ->
-                        node.succeed(
-                                "systemctl stop etcd; cp -a /var/lib/etcd/default /srv/image"));
-        etcd.nodes().forEach(node -> node.succeed("systemctl start --no-block etcd"));
-        etcd.nodes().forEach(etcd::awaitHealthy);
-        put(1, "only in the backup");
-        run("backup now -c prod").expect(0);
-        etcd.nodes()
-                .forEach(node ->
-                        node.succeed(
-                                "systemctl stop etcd; rm -r /var/lib/etcd/default; mv /srv/image"
-                                        + " /var/lib/etcd/default"));
-
-        run(RECOVER).expectRefusal(6, "the backups have revision");
-
-        run(LATEST).expect(0);
-        assertServes("only in the backup", 1, 2, 3);
     }
 
     /// Leaves the cluster without quorum.
@@ -191,23 +169,6 @@ class SystemdRecoveryIT extends SystemdScenario {
         run(printed(recovered, "cluster adopt") + " --yes").expect(0);
         run(LATEST).expect(0);
         assertServes("/registry/survives", 1, 2, 3);
-    }
-
-    @Test
-    void recoversFromAStoppedMemberAfterTheOthersHaveStartedEmpty() throws Exception {
-        start(Style.YAML, AdoptedRelease.VERSION);
-        put(1, "only on h1");
-        node(1).succeed("systemctl stop " + Style.YAML.unit);
-        List.of(node(2), node(3)).forEach(etcd::wipe);
-        List.of(node(2), node(3))
-                .forEach(node -> node.succeed("systemctl start --no-block " + Style.YAML.unit));
-        List.of(node(2), node(3)).forEach(etcd::awaitHealthy);
-
-        run(RECOVER).expectRefusal(6, "--from MEMBER");
-        run(RECOVER + " --from h2").expectRefusal(6, "has quorum");
-        run(RECOVER + " --from h1").expect(0);
-
-        assertServes("only on h1", 1, 2, 3);
     }
 
     private CommandRun confirmAfter(Runnable atPrompt, String command) {

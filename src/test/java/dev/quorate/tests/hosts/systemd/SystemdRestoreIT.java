@@ -238,8 +238,14 @@ class SystemdRestoreIT extends SystemdScenario {
     }
 
     @Test
-    void undoesASwapThatWasInterruptedBetweenTheLogAndTheDatabase() throws Exception {
+    void undoesAnInterruptedSwapAndFinishesARestoreWithoutALostNode() throws Exception {
         start(Style.YAML, AdoptedRelease.VERSION);
+
+        undoASwapThatWasInterruptedBetweenTheLogAndTheDatabase();
+        finishWithoutANodeThatIsLostAfterTheStart();
+    }
+
+    private void undoASwapThatWasInterruptedBetweenTheLogAndTheDatabase() throws Exception {
         put(1, "only on the members");
         for (var node : etcd.nodes()) {
             SystemdEtcd.append(
@@ -257,9 +263,7 @@ class SystemdRestoreIT extends SystemdScenario {
         assertServes("only on the members", 1, 2, 3);
     }
 
-    @Test
-    void finishesWithoutANodeThatIsLostAfterTheStart() throws Exception {
-        start(Style.YAML, AdoptedRelease.VERSION);
+    private void finishWithoutANodeThatIsLostAfterTheStart() throws Exception {
         put(1, "good");
         run("backup now -c prod").expect(0);
         // A start begins by renaming the drop-in that blocks the unit.

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Tests a decision that no simulation reaches, because systemd units are started over SSH.
+/// Tests the revision from which started members count as up to date.
 class QuorumStarterTest {
     @Test
     void reportsAQuorumThatIsBehindTheBackups() {
