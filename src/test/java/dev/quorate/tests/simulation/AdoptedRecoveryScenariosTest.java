@@ -37,6 +37,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 @Tag("simulation")
 class AdoptedRecoveryScenariosTest {
     private static final String RECOVER = "dr recover-quorum";
+    private static final String LATEST = "restore run --latest --in-place";
     private static final String PLAN_PROMPT = "Type the cluster name";
     private static final List<Integer> NODES = List.of(1, 2, 3);
 
@@ -144,6 +145,73 @@ class AdoptedRecoveryScenariosTest {
     }
 
     @Test
+    void startedUnitsThatAreBehindTheBackupsAreReportedAndRestored() throws IOException {
+        Story.playAdopted(
+                InstallationKind.SYSTEMD,
+                story -> {
+                    Runnable rollBack = story.deployment.site.takeDiskImages();
+                    story.deployment.pass(3);
+                    story.deployment.application.close();
+                    story.backUp();
+                    Set<String> backedUp = story.keys();
+                    rollBack.run();
+                    NODES.forEach(node -> owner(story).node(node).stop());
+                    story.deployment.pass(5);
+
+                    assertThat(story.run(RECOVER).expect(6).err())
+                            .containsIgnoringWhitespaces("the backups have revision");
+
+                    story.run(LATEST).expect(0);
+                    assertThat(story.keys()).isEqualTo(backedUp);
+                });
+    }
+
+    @Test
+    void stoppedUnitIsRecoveredByNameAfterTheOthersHaveStartedEmpty() throws IOException {
+        Story.playAdopted(
+                InstallationKind.SYSTEMD,
+                story -> {
+                    story.deployment.application.close();
+                    story.deployment.pass(1);
+                    Set<String> all = story.keys();
+                    owner(story).node(1).stop();
+                    story.deployment.wipe(2, false);
+                    story.deployment.wipe(3, false);
+                    story.deployment.pass(30);
+                    assertThat(story.deployment.serving()).containsExactly(2, 3);
+
+                    story.run(RECOVER).expectRefusal(6, "--from MEMBER");
+                    story.run(RECOVER + " --from etcd2").expectRefusal(6, "has quorum");
+                    story.run(RECOVER + " --from etcd1").expect(0);
+
+                    assertThat(story.deployment.serving()).isEqualTo(NODES);
+                    assertThat(story.keys()).isEqualTo(all);
+                });
+    }
+
+    /// The reinstalled cluster has the ID of the cluster in the backups.
+    @Test
+    void undoDoesNotMakeAReinstalledClusterTheLatestPoint() throws IOException {
+        Story.playAdopted(
+                InstallationKind.SYSTEMD,
+                story -> {
+                    story.deployment.application.close();
+                    story.backUp();
+                    Set<String> backedUp = story.keys();
+                    owner(story).reinstall(ModelOwner.DEFAULT_TOKEN);
+                    String next = "Next: quorate restore run -c prod --latest --in-place";
+                    assertThat(story.run("cluster status").expect(4).err()).contains(next);
+                    story.run(LATEST).expect(0);
+                    assertThat(story.keys()).isEqualTo(backedUp);
+
+                    story.run("restore undo").expect(0);
+
+                    assertThat(story.keys()).isEmpty();
+                    assertThat(story.run("cluster status").expect(4).err()).contains(next);
+                });
+    }
+
+    @Test
     void podsAreNotBlockedIfTheirQuorumReturnsAtThePrompt() throws IOException {
         Story.playAdopted(
                 InstallationKind.STATEFULSET,
@@ -239,6 +307,43 @@ class AdoptedRecoveryScenariosTest {
                         });
 
         assertThat(started).isGreaterThan(1);
+    }
+
+    /// No report shows running members then, so only the StatefulSet's generation is evidence.
+    @Test
+    void writesAreKeptIfThePodsAreStoppedAgainBeforeTheRecoveryResumes() throws IOException {
+        int killed =
+                sweep(
+                        InstallationKind.STATEFULSET,
+                        (story, step) -> {
+                            Runnable reconnect = separateMembers(story);
+                            var stepsWhileStopped = new AtomicInteger();
+                            story.deployment.manager.atEachStep((command, _) -> {
+                                if (awaitsSwap(story)
+                                        && stepsWhileStopped.incrementAndGet() == step) {
+                                    command.kill();
+                                }
+                            });
+                            if (story.run(RECOVER).exitCode() != Manager.KILLED) {
+                                return false;
+                            }
+                            story.deployment.manager.atEachStep((_, _) -> {});
+                            int before = story.deployment.application.acknowledged().size();
+                            reconnect.run();
+                            NODES.forEach(owner(story)::forceStart);
+                            story.deployment.pass(8);
+                            owner(story).scale(false);
+                            story.deployment.pass(40);
+                            var acknowledged = story.deployment.application.acknowledged();
+                            assertThat(acknowledged).hasSizeGreaterThan(before);
+
+                            story.day.recover();
+
+                            assertThat(story.keys()).containsAll(acknowledged.keySet());
+                            return true;
+                        });
+
+        assertThat(killed).isGreaterThan(1);
     }
 
     /// One play of a sweep.

@@ -17,6 +17,7 @@ import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -37,6 +38,7 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -85,6 +87,9 @@ final class Deployment implements Site, AutoCloseable {
 
     /// The last restore of the owner's StatefulSet.
     Optional<RestoreAnnotation> annotation = Optional.empty();
+
+    /// The StatefulSet's generation when each replacement had stopped it.
+    final Map<Incarnation, Long> stoppedGenerations = new HashMap<>();
 
     /// The host whose member reports another HashKV than its data has, or 0.
     int wrongHashOn;

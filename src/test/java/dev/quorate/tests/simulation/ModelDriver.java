@@ -48,7 +48,7 @@ abstract sealed class ModelDriver implements InPlaceDriver permits ModelNodeDriv
     final ModelRestoreScripts scripts;
     final AdoptedCluster cluster;
 
-    final AdoptedSteps steps;
+    private final AdoptedSteps steps;
     private final Duration timeout;
 
     ModelDriver(
@@ -71,10 +71,9 @@ abstract sealed class ModelDriver implements InPlaceDriver permits ModelNodeDriv
     /// @param quorum whether any member has been seen to serve
     abstract DataReport report(boolean quorum) throws IOException;
 
-    abstract void stop() throws IOException, InterruptedException;
+    abstract void stop(Incarnation incarnation) throws IOException, InterruptedException;
 
-    abstract void swap(Incarnation incarnation, ReplacementSnapshot source)
-            throws IOException, InterruptedException;
+    abstract void swap(Incarnation incarnation) throws IOException, InterruptedException;
 
     /// Starts the members that have the restored data, and does not wait.
     abstract void start(List<Integer> nodes) throws IOException, InterruptedException;
@@ -168,9 +167,8 @@ abstract sealed class ModelDriver implements InPlaceDriver permits ModelNodeDriv
         List<Integer> nodes = request.placements().stream().map(at -> node(at.host())).toList();
         switch (phase) {
             case STAGE -> stage(request, source, lock);
-            case STOP -> steps.run(STOP, lock, this::stop);
-            case SWAP ->
-                    steps.run(AdoptedSteps.SWAP, lock, () -> swap(request.incarnation(), source));
+            case STOP -> steps.run(STOP, lock, () -> stop(request.incarnation()));
+            case SWAP -> steps.run(AdoptedSteps.SWAP, lock, () -> swap(request.incarnation()));
             case START -> steps.run(START, lock, () -> startAndWait(nodes));
             case PUBLISH -> {
                 lock.check();

@@ -11,7 +11,6 @@ import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.DataReport;
 import dev.quorate.manager.replace.DataReport.Activity;
-import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.replace.RunningMembers;
 import dev.quorate.manager.simulation.ModelRestoreScripts;
 import dev.quorate.manager.spec.value.Incarnation;
@@ -104,15 +103,14 @@ final class ModelNodeDriver extends ModelDriver implements MemberRestarts {
     }
 
     @Override
-    void stop() throws IOException, InterruptedException {
+    void stop(Incarnation incarnation) throws IOException, InterruptedException {
         for (int node : owner.installed()) {
             scripts.stop(node);
         }
     }
 
     @Override
-    void swap(Incarnation incarnation, ReplacementSnapshot source)
-            throws IOException, InterruptedException {
+    void swap(Incarnation incarnation) throws IOException, InterruptedException {
         swapAll(incarnation);
     }
 

@@ -15,7 +15,6 @@ import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.DataReport;
 import dev.quorate.manager.replace.DataReport.Activity;
-import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.replace.RunningMembers;
 import dev.quorate.manager.simulation.ModelPod;
 import dev.quorate.manager.simulation.ModelRestoreScripts;
@@ -166,7 +165,22 @@ final class ModelPodDriver extends ModelDriver implements MemberBlocks {
     }
 
     @Override
-    void stop() throws IOException, InterruptedException {
+    void stop(Incarnation incarnation) throws IOException, InterruptedException {
+        stop();
+        long generation = owner.statefulSet.generation;
+        scripts.request(
+                "record the stop",
+                () -> deployment.stoppedGenerations.put(incarnation, generation));
+        requireScaledDown();
+    }
+
+    @Override
+    public boolean mayHaveRunSinceStop(Incarnation incarnation) {
+        long generation = owner.statefulSet.generation;
+        return deployment.stoppedGenerations.getOrDefault(incarnation, generation) != generation;
+    }
+
+    private void stop() throws IOException, InterruptedException {
         save(/* up= */ false, /* finished= */ false);
         Deadline deadline = Deadline.after(STOP_MAX, cluster.clock());
         while (owner.installed().stream().anyMatch(node -> pod(node).exists())) {
@@ -192,24 +206,17 @@ final class ModelPodDriver extends ModelDriver implements MemberBlocks {
     }
 
     @Override
-    void swap(Incarnation incarnation, ReplacementSnapshot source)
-            throws IOException, InterruptedException {
+    void swap(Incarnation incarnation) throws IOException, InterruptedException {
         patch(/* started= */ false, /* finished= */ false, () -> {});
-        discardComparisonIfScaledUp(source);
+
         requireScaledDown();
         try {
             swapAll(incarnation);
         } catch (OperatorException failed) {
-            discardComparisonIfScaledUp(source);
+
             // If a controller has started the pods, old and restored members would join each other.
             stop();
             throw failed;
-        }
-    }
-
-    private void discardComparisonIfScaledUp(ReplacementSnapshot source) throws IOException {
-        if (isScaledUp()) {
-            steps.discardComparison(source);
         }
     }
 

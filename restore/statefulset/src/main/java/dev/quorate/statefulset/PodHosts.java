@@ -9,8 +9,10 @@ import dev.quorate.Text;
 import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.HostFacts;
+import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.host.QuarantineName;
 import dev.quorate.manager.node.LogHeader;
+import dev.quorate.manager.node.NodeFacts;
 import dev.quorate.manager.node.NodeHosts;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.NodeView.Activity;
@@ -22,7 +24,6 @@ import dev.quorate.manager.spec.StatefulSetSpec;
 import dev.quorate.restore.adopted.AdoptedSteps;
 import dev.quorate.restore.kubernetes.KubeClient;
 
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,6 +47,9 @@ import java.util.concurrent.ConcurrentHashMap;
 /// stops it, and [PodVolumes] works on its volume. Each method reads what it needs from the
 /// Kubernetes API.
 ///
+/// A *block* is a finalizer on a deleted pod: etcd has ended, and the controller cannot recreate
+/// the pod. An *abandoned* pod counts as stopped, although its node has not confirmed that.
+///
 /// Pods record no fencing token. Kubernetes decides who may change them, and no daemon repairs
 /// them.
 public final class PodHosts implements NodeHosts {
@@ -62,7 +66,10 @@ public final class PodHosts implements NodeHosts {
     /// The open connections, by their timeout.
     private final Map<Duration, StatefulSetApi> connections = new HashMap<>();
 
-    private @Nullable PodVolumes volumes;
+    /// The access to the volumes through each open connection.
+    private final Map<StatefulSetApi, PodVolumes> volumes = new HashMap<>();
+
+    private final VolumeJobs.Created jobs = new VolumeJobs.Created();
 
     /// Contacts nothing.
     ///
@@ -92,11 +99,12 @@ public final class PodHosts implements NodeHosts {
         return connect(KubeClient.TIMEOUT);
     }
 
-    private synchronized PodVolumes volumes() throws IOException, InterruptedException {
-        if (volumes == null) {
-            volumes = new PodVolumes(api());
-        }
-        return volumes;
+    private synchronized PodVolumes volumes(StatefulSetApi api) {
+        return volumes.computeIfAbsent(api, _ -> new PodVolumes(api, jobs));
+    }
+
+    private PodVolumes volumes() throws IOException, InterruptedException {
+        return volumes(api());
     }
 
     @Override
@@ -108,7 +116,8 @@ public final class PodHosts implements NodeHosts {
                 purpose == Observer.Purpose.CHANGE ? api() : connect(AdoptedSteps.PROBE_TIMEOUT);
         PodSurvey found = PodSurvey.read(api, etcd);
         return new Survey(
-                found.hosts(), new PodInspector(found, volumes(), purpose, toStop, denials, clock));
+                found.hosts(),
+                new PodInspector(found, volumes(api), purpose, toStop, denials, clock));
     }
 
     /// Returns a pod's settings, according to the StatefulSet.
@@ -145,7 +154,7 @@ public final class PodHosts implements NodeHosts {
                 abandon);
         if (api().get("pods", template.name()).filter(PodBlocks::isAbandoned).isPresent()) {
             // An earlier Job waits for the same node.
-            volumes().jobs().free(template);
+            volumes().jobs().deleteAndAwaitDetach(template);
         }
     }
 
@@ -217,8 +226,9 @@ public final class PodHosts implements NodeHosts {
                 .flatMap(PodBlocks::deletion)
                 .isPresent()) {
             awaitBlock(template, Map.of(), /* abandon= */ false);
+            // Without a log, etcd could bootstrap a cluster of its own.
             change(host, "require_log");
-            volumes().jobs().free(template);
+            volumes().jobs().deleteAndAwaitDetach(template);
         }
         blocks(template).release(template.name());
     }
@@ -256,13 +266,19 @@ public final class PodHosts implements NodeHosts {
         volumes().jobs().fetch(template(host), ".", target);
     }
 
-    /// Lists nothing if the volume cannot be read.
+    /// Lists nothing while etcd may be writing, or if the volume cannot be read.
     @Override
     public DataFiles files(HostSpec host) throws IOException, InterruptedException {
         EtcdPod template = template(host);
-        boolean blocked = blocks(template).activity(pod(template)) == Activity.BLOCKED;
+        JsonNode pod = pod(template);
+        boolean blocked = blocks(template).activity(pod) == Activity.BLOCKED;
+        var process = new PodProcess(pod, template.containerName(), clock.instant());
+        var service = new NodeFacts.Service(Activity.RUNNING, process.age(), MemberFailure.NONE);
+        if (!blocked && !(process.fails() && service.mayBeDown())) {
+            return DataFiles.NONE;
+        }
         return volumes()
-                .read(template, blocked, /* next= */ false, Observer.Purpose.STATUS)
+                .read(template, blocked, /* aboutToStop= */ false, Observer.Purpose.STATUS)
                 .data()
                 .map(data -> data.storage().files())
                 .orElse(DataFiles.NONE);
@@ -273,15 +289,15 @@ public final class PodHosts implements NodeHosts {
     public synchronized void close() {
         boolean interrupted = Thread.interrupted();
         try {
-            if (volumes != null) {
-                volumes.removeJobs();
+            for (PodVolumes used : volumes.values()) {
+                used.removeJobs();
             }
         } catch (OperatorException | InterruptedException failed) {
             LOG.atWarn()
                     .addKeyValue("problem", String.valueOf(failed.getMessage()))
                     .log("cannot delete the temporary Jobs, which expire after 6 hours");
         } finally {
-            volumes = null;
+            volumes.clear();
             connections.values().forEach(StatefulSetApi::close);
             connections.clear();
             if (interrupted) {

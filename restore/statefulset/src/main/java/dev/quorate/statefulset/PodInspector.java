@@ -53,12 +53,12 @@ record PodInspector(
         Optional<NodeProblem> denial = needsRights ? denial(template) : Optional.empty();
 
         Volume volume = Volume.SKIPPED;
-        boolean next = isNextToStop(template, process);
-        if (purpose != Observer.Purpose.MONITOR && (down || next)) {
+        boolean aboutToStop = isAboutToStop(template, process);
+        if (purpose != Observer.Purpose.MONITOR && (down || aboutToStop)) {
             volume =
                     denial.isPresent()
                             ? Volume.unread(denial.get())
-                            : volumes.read(template, blocked, next, purpose);
+                            : volumes.read(template, blocked, aboutToStop, purpose);
         } else if (process.phase() == PodView.Phase.PENDING && denial.isEmpty()) {
             volume = volumes.ofPendingPod(template);
         }
@@ -100,7 +100,7 @@ record PodInspector(
                 view, settings, service, storage, log, /* changing= */ process.isStopping());
     }
 
-    private boolean isNextToStop(EtcdPod template, PodProcess process) {
+    private boolean isAboutToStop(EtcdPod template, PodProcess process) {
         boolean learner =
                 survey.member(template).filter(member -> member.member().learner()).isPresent();
         return toStop.contains(template.name()) && process.isReady() && !learner;

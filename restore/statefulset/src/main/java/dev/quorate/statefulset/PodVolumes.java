@@ -26,6 +26,7 @@ final class PodVolumes {
     private static final Duration BRIEF_WAIT = Duration.ofSeconds(20);
 
     private final StatefulSetApi api;
+    private final VolumeJobs.Created created;
 
     /// The end of the wait for each volume, so that a Job that does not start delays only one
     /// observation.
@@ -33,13 +34,14 @@ final class PodVolumes {
 
     private @Nullable VolumeJobs jobs;
 
-    PodVolumes(StatefulSetApi api) {
+    PodVolumes(StatefulSetApi api, VolumeJobs.Created created) {
         this.api = api;
+        this.created = created;
     }
 
     synchronized VolumeJobs jobs() throws IOException {
         if (jobs == null) {
-            jobs = new VolumeJobs(api);
+            jobs = new VolumeJobs(api, created);
         }
         return jobs;
     }
@@ -75,10 +77,10 @@ final class PodVolumes {
 
     /// Reads a volume, and reports a failure in the result.
     ///
-    /// @param next whether the pod serves, and is about to be stopped
-    Volume read(EtcdPod template, boolean blocked, boolean next, Observer.Purpose purpose)
+    /// @param aboutToStop whether the pod serves, and is about to be stopped
+    Volume read(EtcdPod template, boolean blocked, boolean aboutToStop, Observer.Purpose purpose)
             throws IOException, InterruptedException {
-        boolean needed = blocked || next;
+        boolean needed = blocked || aboutToStop;
         var wait =
                 new Wait(
                         template.name(),

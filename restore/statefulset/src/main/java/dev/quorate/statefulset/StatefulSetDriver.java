@@ -42,6 +42,7 @@ import dev.quorate.restore.adopted.MarkedData;
 
 import org.jspecify.annotations.Nullable;
 
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -66,6 +67,10 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class StatefulSetDriver implements InPlaceDriver {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(300);
     private static final int CONFLICTS_MAX = 10;
+
+    /// The annotation with the incarnation and the generation of the last stop.
+    private static final String STOPPED_KEY = "quorate.dev/stopped-generation";
+
     private static final String VOLUMES = "the volumes and their Jobs";
     private static final Step STOP =
             new Step(Phase.STOP, "scale the StatefulSet to zero", "Stopped etcd");
@@ -447,8 +452,8 @@ public final class StatefulSetDriver implements InPlaceDriver {
                         (member, directory) ->
                                 jobs.stage(set.pod(member.host()), incarnation, directory));
             }
-            case STOP -> steps.run(STOP, lock, this::stop);
-            case SWAP -> steps.run(SWAP, lock, () -> swap(incarnation, source));
+            case STOP -> steps.run(STOP, lock, () -> stopAndRecord(incarnation));
+            case SWAP -> steps.run(SWAP, lock, () -> swap(incarnation));
             case START -> steps.run(START, lock, () -> start(request));
             case PUBLISH -> {
                 lock.check();
@@ -521,7 +526,11 @@ public final class StatefulSetDriver implements InPlaceDriver {
 
     private boolean requireStopped() throws InterruptedException {
         if (isScaledUp()) {
-            throw scaledUpByAnother();
+            throw api.refusal(
+                    "another client has scaled it up during the restore",
+                    api.kubectl(
+                            "get statefulset %s --show-managed-fields -o yaml  # names that client; pause it"
+                                    .formatted(api.spec().name())));
         }
         return false;
     }
@@ -530,25 +539,35 @@ public final class StatefulSetDriver implements InPlaceDriver {
         return api.statefulSet().at("/spec/replicas").asInt(1) > 0;
     }
 
-    private OperatorException scaledUpByAnother() {
-        return api.refusal(
-                "another client has scaled it up during the restore",
-                api.kubectl(
-                        "get statefulset %s --show-managed-fields -o yaml  # names that client; pause it"
-                                .formatted(api.spec().name())));
+    /// Stops etcd, and records the StatefulSet's generation, which any later scaling increases.
+    private void stopAndRecord(Incarnation incarnation) throws IOException, InterruptedException {
+        stop();
+        var patch = JsonNodeFactory.instance.objectNode();
+        patch.withObject("/metadata/annotations")
+                .put(STOPPED_KEY, stoppedAt(incarnation, api.statefulSet()));
+        send(patch, /* stopping= */ true);
+        var _ = requireStopped();
     }
 
-    private void swap(Incarnation incarnation, ReplacementSnapshot source)
-            throws IOException, InterruptedException {
+    private static String stoppedAt(Incarnation incarnation, JsonNode statefulSet) {
+        return incarnation + " " + statefulSet.at("/metadata/generation").asLong();
+    }
+
+    @Override
+    public boolean mayHaveRunSinceStop(Incarnation incarnation) throws InterruptedException {
+        JsonNode now = api.statefulSet();
+        String recorded = now.at("/metadata/annotations").path(STOPPED_KEY).asString("");
+        return recorded.startsWith(incarnation + " ")
+                && !recorded.equals(stoppedAt(incarnation, now));
+    }
+
+    private void swap(Incarnation incarnation) throws IOException, InterruptedException {
         var report = report();
         // The operator may have stopped the pods, and then nothing has been saved yet. This request
         // does not scale, because that would hide pods that have started since the report.
         pods.leaveOut(leftOut());
         send(annotationPatch(/* started= */ false, /* finished= */ false), /* stopping= */ true);
-        if (isScaledUp()) {
-            steps.discardComparison(source);
-            throw scaledUpByAnother();
-        }
+        var _ = requireStopped();
         try {
             onAll(
                     placed(),
@@ -561,9 +580,6 @@ public final class StatefulSetDriver implements InPlaceDriver {
                                 old.isNone() ? "unknown" : old.text());
                     });
         } catch (OperatorException failed) {
-            if (isScaledUp()) {
-                steps.discardComparison(source);
-            }
             // If a controller has started the pods, old and restored members would join each other.
             stop();
             throw failed;

@@ -54,13 +54,23 @@ final class VolumeJobs {
     private final StatefulSetApi api;
     private final String image;
     private final String script;
-    private final Set<String> created = ConcurrentHashMap.newKeySet();
+    private final Created created;
 
-    /// The UIDs of the Jobs that this command has created, which admission may have changed.
-    private final Set<String> createdUids = ConcurrentHashMap.newKeySet();
+    /// The Jobs that a command has created, through any of its connections.
+    static final class Created {
+        private final Set<String> names = ConcurrentHashMap.newKeySet();
+
+        /// Admission may have changed these Jobs, so only the UID shows whose they are.
+        private final Set<String> uids = ConcurrentHashMap.newKeySet();
+    }
 
     VolumeJobs(StatefulSetApi api) throws IOException {
+        this(api, new Created());
+    }
+
+    VolumeJobs(StatefulSetApi api, Created created) throws IOException {
         this.api = api;
+        this.created = created;
         this.image =
                 api.spec()
                         .image()
@@ -235,7 +245,7 @@ final class VolumeJobs {
     private Optional<JsonNode> ownJob(EtcdPod pod, String name) throws InterruptedException {
         var found = api.get("jobs", name);
         if (found.isPresent()
-                && !createdUids.contains(JobOwnership.uid(found.get()))
+                && !created.uids.contains(JobOwnership.uid(found.get()))
                 && !JobOwnership.matches(found.get(), job(pod, name))) {
             throw api.refusal(
                     "Job %s already exists, and is not the Job that Quorate would create"
@@ -256,12 +266,12 @@ final class VolumeJobs {
                 api.get("pods", pod.name())
                         .filter(it -> !PodBlocks.isAbandoned(it))
                         .flatMap(it -> it.at("/spec/nodeName").stringValueOpt());
-        created.add(name);
+        created.names.add(name);
         JsonNode job = job(pod, name);
         node.ifPresent(it -> job.withObject("/spec/template/spec").put("nodeName", it));
         var response = api.client().send("POST", api.path("jobs", ""), job);
         if (!response.alreadyExists()) {
-            createdUids.add(JobOwnership.uid(api.require(response)));
+            created.uids.add(JobOwnership.uid(api.require(response)));
         }
     }
 
@@ -356,7 +366,7 @@ final class VolumeJobs {
         var names =
                 all
                         ? labeled("jobs").stream().map(StatefulSetApi::name).toList()
-                        : List.copyOf(created);
+                        : List.copyOf(created.names);
         for (String name : names) {
             delete(name);
         }
@@ -365,7 +375,7 @@ final class VolumeJobs {
     /// Deletes a pod's Job, whichever command has created it, and gives its pod some time to free
     /// the volumes. etcd's pod may go to another node, where a volume that is in use cannot be
     /// attached.
-    void free(EtcdPod pod) throws IOException, InterruptedException {
+    void deleteAndAwaitDetach(EtcdPod pod) throws IOException, InterruptedException {
         String job = jobName(pod);
         delete(job);
         var _ =
@@ -382,7 +392,7 @@ final class VolumeJobs {
         if (!response.notFound()) {
             api.require(response);
         }
-        created.remove(job);
+        created.names.remove(job);
     }
 
     /// Returns whether a pod of these Jobs still has a volume attached.

@@ -77,7 +77,8 @@ import java.util.OptionalLong;
 /// 2. Observe the cluster, and order the members to take the snapshot from ([SourceSelector]). Read
 ///    what the state and the store have of the cluster's history ([EvidenceCollector]).
 /// 3. Require scratch space and usable recipients. Record the cluster and its lineage in the store,
-///    and update the escrow. A minority of the members never replaces the recorded membership.
+///    and update the escrow. A minority of the members never replaces the recorded membership. A
+///    manager whose settings the gate does not release publishes none.
 /// 4. Download a snapshot to a scratch file, and hash it on the way. If a member provides no intact
 ///    one, try the next.
 /// 5. Upload the file while [SnapshotCheck] checks it and [ContinuityRules] decides its lineage.
@@ -142,7 +143,7 @@ public final class SnapshotBackup {
     public SnapshotBackup preferring(Installed file) {
         // The next snapshot of an adopted cluster is compared with the end of this one. A restored
         // file has neither a write at its revision nor the Raft index of the new members.
-        if (!ownerMayRestore()) {
+        if (!mayBeRestoredExternally()) {
             installed = Optional.of(file);
         }
         return this;
@@ -209,14 +210,14 @@ public final class SnapshotBackup {
         Attempt attempt = observe(lock, store, begun, times);
 
         ScratchDirectory scratch = scratchWithSpaceFor(attempt.view());
-        Optional<OperatorException> onlyAdds =
+        Optional<OperatorException> settingsRefusal =
                 repository.settings(cluster).compareManager(attempt.history().earlier());
         AgeRecipients recipients = checkedRecipients(attempt);
         recordClusterInStore(attempt);
-        if (onlyAdds.isEmpty()) {
+        if (settingsRefusal.isEmpty()) {
             publishSettings(attempt);
-        } else if (onlyAdds.get().code() != ErrorCode.RESTORE_ONLY) {
-            attempt.warnings().add(onlyAdds.get().problem());
+        } else if (settingsRefusal.get().code() != ErrorCode.RESTORE_ONLY) {
+            attempt.warnings().add(settingsRefusal.get().problem());
         }
 
         times.ended(Phase.PREPARE);
@@ -561,7 +562,7 @@ public final class SnapshotBackup {
                 .map(Warning::text)
                 .ifPresent(attempt.warnings()::add);
         // The owner may have restored the cluster since the last backup, and nothing shows it.
-        if (ownerMayRestore() && stored.staysUnconfirmed()) {
+        if (mayBeRestoredExternally() && stored.staysUnconfirmed()) {
             attempt.ledger().recordUnconfirmed(stored.manifest(), stored.check().evidence());
         }
     }
@@ -669,7 +670,7 @@ public final class SnapshotBackup {
     }
 
     /// Returns whether the history can be rolled back or replaced without Quorate.
-    private boolean ownerMayRestore() {
+    private boolean mayBeRestoredExternally() {
         return !cluster.can(Capability.GUARD_HISTORY);
     }
 

@@ -37,7 +37,7 @@ public record Branch(
     }
 
     /// Returns whether the branch has a lineage to itself, so that an operator can choose it.
-    public boolean recorded() {
+    public boolean hasOwnLineage() {
         return id.equals(lineage.text());
     }
 

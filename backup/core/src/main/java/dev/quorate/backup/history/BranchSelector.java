@@ -176,7 +176,7 @@ public record BranchSelector(
             var owner = "";
             if (branch.unconfirmed()) {
                 owner = "has no confirmed past; ";
-            } else if (branch.recorded() && ownLineage.equals(Optional.of(branch.lineage()))) {
+            } else if (branch.hasOwnLineage() && ownLineage.equals(Optional.of(branch.lineage()))) {
                 owner = "this manager's; ";
             }
             remedy =

@@ -31,7 +31,9 @@ import java.util.stream.Stream;
 /// - The data *contradicts* a lineage if it differs from any state there. Otherwise, it *confirms*
 ///   the lineage if it equals the last state. After a compaction, it may do neither.
 /// - The *own* states are those that this manager has seen in its cluster. The others may be from
-///   another writer, such as the manager of a clone.
+///   another writer, such as the manager of a clone. The data *confirms the own states* if it
+///   equals any state at or after the last own one. Otherwise, it *contradicts* them if it differs
+///   from any state up to that revision.
 /// - A lineage is *closed* once a rollback has given it a successor.
 ///
 /// The first rule that applies decides. [#firstRuleThatApplies] has one exit for each:
@@ -182,7 +184,8 @@ public final class ContinuityRules {
             }
         }
         return confirmedBranch(evidence.undecided(), results)
-                .filter(branch -> branch.recorded() && branch.end().revision() >= home.lastMatch())
+                .filter(branch ->
+                        branch.hasOwnLineage() && branch.end().revision() >= home.lastMatch())
                 .map(Branch::lineage);
     }
 
@@ -303,9 +306,9 @@ public final class ContinuityRules {
                 || home.followedByOtherWriter(Agreement.DIFFERENT);
     }
 
-    /// Returns whether the data equals the end of an abandoned branch, beyond its last match in an
-    /// unconfirmed home lineage. A clone may return with a new state after the operator has chosen
-    /// the real cluster's branch.
+    /// Returns whether the data equals the end of an abandoned branch, beyond its last match in a
+    /// home lineage that it does not confirm. A clone may return with a new state after the
+    /// operator has chosen the real cluster's branch.
     private boolean confirmsAbandonedBranch(LineageComparison home) {
         if (home.confirmed()) {
             return false;
@@ -360,7 +363,7 @@ public final class ContinuityRules {
     /// Returns the result of rule 9. If the evidence does not allow a new lineage, the snapshot
     /// stays where this manager has written so far, and becomes suspect.
     private Continuity rolledBack(LineageComparison home) {
-        if (evidence.followsRollback()) {
+        if (evidence.rollbackOpensLineage()) {
             return new Continuity.RolledBack(
                     home.lineage(), home.lastRevision(), /* opensLineage= */ true);
         }

@@ -74,14 +74,14 @@ public final class EvidenceCollector {
     /// @param lineage see [HistoryLedger#lineage]
     /// @param minority see [HistoryEvidence]
     /// @param restoredRevision see [LostHistory]
-    /// @param followsRollback see [HistoryEvidence]
+    /// @param rollbackOpensLineage see [HistoryEvidence]
     /// @param watched whether an archiver follows the lineage, and will compare the snapshot
     public record Situation(
             LineageId lineage,
             Lineages lineages,
             boolean minority,
             OptionalLong restoredRevision,
-            boolean followsRollback,
+            boolean rollbackOpensLineage,
             boolean watched,
             ArchiverFindings findings) {
 
@@ -100,9 +100,9 @@ public final class EvidenceCollector {
                     ledger.lineage(
                             lineages, LineageId.of(serving.clusterId(), incarnation), incarnation);
             // The owner of an adopted cluster may restore it, or empty a member, at any time.
-            boolean ownerMayRestore = !cluster.can(Capability.GUARD_HISTORY);
+            boolean mayBeRestoredExternally = !cluster.can(Capability.GUARD_HISTORY);
             boolean minority =
-                    ownerMayRestore
+                    mayBeRestoredExternally
                             && new MinorityCheck(repository.clusterManifest(trusted), lineages)
                                     .isMinority(serving, lineage, incarnation);
             boolean streaming =
@@ -122,7 +122,7 @@ public final class EvidenceCollector {
                     lineages,
                     minority,
                     restoredRevision(cluster, lineage),
-                    ownerMayRestore,
+                    mayBeRestoredExternally,
                     watched,
                     ArchiverFindings.NONE);
         }
@@ -282,7 +282,7 @@ public final class EvidenceCollector {
                 abandoned,
                 comparisons,
                 situation.minority(),
-                situation.followsRollback(),
+                situation.rollbackOpensLineage(),
                 fromMembers,
                 Optional.of(sizes));
     }

@@ -21,7 +21,8 @@ import java.util.Optional;
 /// @param undecided the branches of an undecided fork of that lineage
 /// @param abandoned the branches of that lineage's forks that an operator has not chosen
 /// @param minority whether at most half of the known members serve the data
-/// @param followsRollback whether a rollback opens a lineage instead of making a snapshot suspect
+/// @param rollbackOpensLineage whether a rollback opens a lineage instead of making a snapshot
+///   suspect
 /// @param fromMembers what the members' HashKV and alarms say against the data
 /// @param sizes present for a snapshot
 public record HistoryEvidence(
@@ -31,7 +32,7 @@ public record HistoryEvidence(
         List<Branch> abandoned,
         List<Comparison> comparisons,
         boolean minority,
-        boolean followsRollback,
+        boolean rollbackOpensLineage,
         List<Suspicion> fromMembers,
         Optional<Sizes> sizes) {
 

@@ -80,13 +80,13 @@ public final class BackupRepository {
             AgeIdentities identities,
             Optional<VerifyingKey> signer,
             RecordIndex index,
-            boolean usedBefore) {
+            boolean hasStoredBackupsHere) {
         this.index = index;
         this.signer = signer;
         this.store = store;
         this.layout = layout;
         this.identities = identities;
-        this.ownership = new RepositoryOwnership(store, layout, index, usedBefore);
+        this.ownership = new RepositoryOwnership(store, layout, index, hasStoredBackupsHere);
     }
 
     /// Opens a cluster's repository without contacting the store. The caller closes the store.
@@ -110,16 +110,17 @@ public final class BackupRepository {
         var key = cluster.pki().signer().verifyingKey();
         var name = "index-%08x".formatted(address.id().hashCode());
         Optional<Path> file = Optional.empty();
+        // A store that is opened with --store-time shows the past, which must not enter the index.
         if (cluster.state().writable() && address.time().isEmpty()) {
             file = Optional.of(cluster.state().directory().resolve("records").resolve(name));
         }
         var layout = new RepositoryLayout(cluster.name());
         var index = new RecordIndex(store, layout, Optional.of(key), file);
-        boolean usedBefore =
+        boolean hasStoredBackupsHere =
                 LatestBackup.in(cluster.state(), address).isPresent()
                         || SecondaryStatus.read(cluster.state(), address).currentAsOf().isPresent();
         return new BackupRepository(
-                store, layout, AgeIdentities.NONE, Optional.of(key), index, usedBefore);
+                store, layout, AgeIdentities.NONE, Optional.of(key), index, hasStoredBackupsHere);
     }
 
     /// Returns a copy that uses a [RecordIndex].
@@ -137,7 +138,7 @@ public final class BackupRepository {
 
     private BackupRepository with(RecordIndex other) {
         return new BackupRepository(
-                store, layout, identities, signer, other, ownership.usedBefore());
+                store, layout, identities, signer, other, ownership.hasStoredBackupsHere());
     }
 
     public RecordIndex index() {
@@ -147,7 +148,7 @@ public final class BackupRepository {
     /// Returns a copy that decrypts backups with these identities.
     public BackupRepository withIdentities(AgeIdentities newIdentities) {
         return new BackupRepository(
-                store, layout, newIdentities, signer, index, ownership.usedBefore());
+                store, layout, newIdentities, signer, index, ownership.hasStoredBackupsHere());
     }
 
     /// Returns a copy whose catalog has all backups of this key and its predecessors, and only a
@@ -159,7 +160,7 @@ public final class BackupRepository {
                 identities,
                 Optional.of(key),
                 index.signedBy(key),
-                ownership.usedBefore());
+                ownership.hasStoredBackupsHere());
     }
 
     public String cluster() {

@@ -28,9 +28,12 @@ import java.util.Optional;
 /// Determines which cluster owns a repository and reads its `cluster.json`. The methods are
 /// documented in [BackupRepository].
 ///
-/// @param usedBefore whether the state shows that this cluster has stored backups here
+/// @param hasStoredBackupsHere whether the state shows that this cluster has stored backups here
 record RepositoryOwnership(
-        BackupStore store, RepositoryLayout layout, RecordIndex index, boolean usedBefore) {
+        BackupStore store,
+        RepositoryLayout layout,
+        RecordIndex index,
+        boolean hasStoredBackupsHere) {
     Optional<ClusterManifest.Found> clusterManifest() throws IOException {
         try {
             return Optional.of(readManifest());
@@ -196,7 +199,7 @@ record RepositoryOwnership(
         } catch (DocumentException _) {
             return true;
         } catch (UnreadableException _) {
-            return usedBefore;
+            return hasStoredBackupsHere;
         } catch (NoSuchFileException _) {
             return false;
         }

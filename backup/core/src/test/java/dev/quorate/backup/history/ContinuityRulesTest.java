@@ -72,7 +72,7 @@ class ContinuityRulesTest {
         private final List<Suspicion> fromMembers = new ArrayList<>();
         private LineageId lineage = FIRST;
         private boolean minority;
-        private boolean followsRollback = true;
+        private boolean rollbackOpensLineage = true;
         private Optional<HistoryEvidence.Sizes> sizes = Optional.empty();
 
         Given with(Comparison comparison) {
@@ -161,7 +161,7 @@ class ContinuityRulesTest {
         }
 
         Given managed() {
-            followsRollback = false;
+            rollbackOpensLineage = false;
             return this;
         }
 
@@ -198,7 +198,7 @@ class ContinuityRulesTest {
                             abandoned,
                             comparisons,
                             minority,
-                            followsRollback,
+                            rollbackOpensLineage,
                             fromMembers,
                             sizes));
         }

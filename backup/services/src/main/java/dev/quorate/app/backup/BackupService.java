@@ -374,7 +374,7 @@ public final class BackupService {
         // abandoned together.
         if (branches.all().stream()
                 .anyMatch(side ->
-                        !side.recorded()
+                        !side.hasOwnLineage()
                                 && (side.id().equals(id) || side.lineage().text().equals(id)))) {
             throw ErrorCode.HISTORY_FORKED.error(
                     "cannot choose a branch yet: no backup has recorded the fork",

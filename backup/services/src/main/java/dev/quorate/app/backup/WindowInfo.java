@@ -58,7 +58,7 @@ public record WindowInfo(
             if (branch.standing() == Branch.Standing.ELIGIBLE) {
                 state = all.undecided().contains(branch) ? "undecided" : "used";
             }
-            boolean writtenHere = branch.recorded() && ofOwnLineage;
+            boolean writtenHere = branch.hasOwnLineage() && ofOwnLineage;
             return new BranchInfo(
                     branch.id(),
                     state,

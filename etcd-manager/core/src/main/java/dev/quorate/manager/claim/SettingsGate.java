@@ -36,7 +36,8 @@ import java.util.Set;
 /// - **Storing a spec.** A command shows the [#weakenings], and [#store] refuses those that the
 ///   operator has not confirmed. A weaker spec can still get past: the daemon's file omits a field,
 ///   the stored file is edited, or the backup store is unreachable. It is then [#unconfirmed].
-/// - **Adding a backup.** This stays allowed, but only for the [#recipients].
+/// - **Adding a backup.** This stays allowed, but only for the [#recipients]. If row 2 concerns
+///   `backup.secondary`, no other store receives a backup.
 /// - **Uploading settings, or deleting.** The caller reads the signed settings from a backup store,
 ///   and passes them to [#release] or [#compare]. The first row that applies decides:
 ///
@@ -56,7 +57,9 @@ import java.util.Set;
 /// The *configured* store is the primary store in the spec. An *other* store is the secondary one,
 /// or one that an option names. A *new state* has never uploaded settings. A manager has an
 /// *unknown successor* if an untrusted key says that it has replaced the signing key. Another
-/// manager may then have taken over, so no confirmation counts until this one takes over again.
+/// manager may then have taken over, so no confirmation counts until this one takes over again. A
+/// *reader* is a key or a store that receives the data; see [SpecDiff#newReaders]. "Upload" means
+/// this manager's own settings: another store may still receive a copy of signed ones.
 ///
 /// `SettingsGateTest` reads this table, and runs each row. A "yes" is only the gate's answer:
 /// `FencedStore` also refuses a manager with an outdated fencing token or an unknown successor.
@@ -159,6 +162,7 @@ public record SettingsGate(StoredClusterState state) {
         ClusterSpec accepted = acceptedSpec(inForce);
         var found = new ArrayList<>(SpecDiff.weakenedPolicies(accepted, desired));
         found.addAll(inForce.unconfirmed(desired));
+        // An unknown retention (row 6) can still be confirmed.
         found.removeIf(SpecDiff.Change::isFromUnknown);
         for (SpecDiff.Change reader : SpecDiff.newReaders(accepted, desired)) {
             boolean startsEncryption = reader.concernsEncryption() && reader.before().isEmpty();
@@ -214,7 +218,8 @@ public record SettingsGate(StoredClusterState state) {
         }
     }
 
-    /// Replaces the stored spec with that of a takeover, which also ends an unknown succession.
+    /// Replaces the stored spec for a takeover. It ignores an unknown successor, and leaves that
+    /// record to the caller.
     ///
     /// @throws OperatorException see [#requireConfirmed]
     public void storeForTakeover(ClusterSpec desired, SettingsConfirmation confirmation)

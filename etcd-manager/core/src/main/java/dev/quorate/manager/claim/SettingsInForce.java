@@ -77,6 +77,7 @@ record SettingsInForce(
         if (unconfirmed(own).stream().noneMatch(SpecDiff.Change::concernsEncryption)) {
             return List.of();
         }
+        // Encryption can only have been dropped from a readable spec that has recipients.
         return Stream.concat(accepted.stream(), earlierAndSigned())
                 .flatMap(spec -> SpecReader.readPublished(spec).stream())
                 .map(spec -> spec.backup().recipients())

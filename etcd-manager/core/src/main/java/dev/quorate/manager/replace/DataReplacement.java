@@ -289,11 +289,7 @@ public record DataReplacement(
                             || !DataReplacementPlanner.mayInstall(request, report)) {
                         throw changed(state.name());
                     }
-                    if (DataReplacementPlanner.sourceRunsAgain(record, report)) {
-                        // Without the snapshot, the next run compares the sources again.
-                        source.delete(request.incarnation());
-                        throw oldMemberRuns();
-                    }
+                    requireUnchangedSource(record, report);
                     driver.apply(phase, request, source, lock);
                 }
                 case START, PUBLISH -> driver.apply(phase, intact, source, lock);
@@ -315,6 +311,24 @@ public record DataReplacement(
                 "the restored members do not stay healthy",
                 "The restored data is installed.",
                 Subcommand.CLUSTER_STATUS.on(state.name()));
+    }
+
+    /// Fails if the members that the snapshot was read from may have accepted more writes. It then
+    /// deletes the snapshot, so that the next run compares the sources again.
+    private void requireUnchangedSource(ClusterRecord record, DataReport report)
+            throws IOException, InterruptedException {
+        if (DataReplacementPlanner.sourceRunsAgain(record, report)) {
+            source.delete(record.incarnation());
+            throw oldMemberRuns();
+        }
+        if (record.inPlace().orElseThrow().source().isPresent()
+                && driver.mayHaveRunSinceStop(record.incarnation())) {
+            source.delete(record.incarnation());
+            throw ErrorCode.CONFLICT.error(
+                    "another client has changed the members after their stop, so they may have run"
+                            + " and accepted more writes",
+                    Remedy.repeat());
+        }
     }
 
     /// Stores a mismatch, because it cannot always be observed again: after a compaction, the

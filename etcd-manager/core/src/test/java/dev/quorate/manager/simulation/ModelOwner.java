@@ -127,7 +127,11 @@ public final class ModelOwner {
 
     /// Sets the replicas of the StatefulSet to none, or to all.
     public void scale(boolean up) {
-        statefulSet.replicas = up ? members : 0;
+        int replicas = up ? members : 0;
+        if (statefulSet.replicas != replicas) {
+            statefulSet.generation++;
+        }
+        statefulSet.replicas = replicas;
         for (int number : installed()) {
             if (up) {
                 node(number).pod().scaleUp();

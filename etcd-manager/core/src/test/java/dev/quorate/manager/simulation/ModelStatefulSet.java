@@ -5,6 +5,10 @@ public final class ModelStatefulSet {
     public static final String KUBECTL = "kubectl -n db";
 
     public int replicas = 3;
+
+    /// Increases with each scaling.
+    public long generation = 1;
+
     public boolean rollsOut;
     public Access access = Access.FULL;
 

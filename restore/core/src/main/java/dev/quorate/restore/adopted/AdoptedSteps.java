@@ -30,7 +30,6 @@ import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.JournalEntry.Type;
 import dev.quorate.manager.state.LockManager.HeldLock;
@@ -205,16 +204,6 @@ public final class AdoptedSteps {
         }
         writer.unplanned(Type.DONE, step.summary, "", clock.instant());
         notes.done("%s (%s)".formatted(step.completed, Text.duration(begun.elapsed())));
-    }
-
-    /// Deletes the snapshot of a recovery or an undo, so that the next run compares the sources
-    /// again. A driver calls this when it sees that somebody has started the old members, and
-    /// before it stops them: afterwards, nothing shows that they may have accepted more writes.
-    public void discardComparison(ReplacementSnapshot source) throws IOException {
-        ClusterRecord record = cluster.record();
-        if (record.inPlace().orElseThrow().source().isPresent()) {
-            source.delete(record.incarnation());
-        }
     }
 
     /// Ends the operation in the journal.

@@ -133,7 +133,7 @@ public record RestoreReadiness(
 
     /// Corrects the stored result after a restore or a dry run was refused, and returns the
     /// refusal.
-    public static OperatorException refute(Cluster cluster, OperatorException refusal) {
+    public static OperatorException recordRefusal(Cluster cluster, OperatorException refusal) {
         if (!NO_PREREQUISITES.contains(refusal.failure())) {
             correct(cluster, List.of(new Missing(Missing.summary(refusal), Remedy.NONE, true)));
         }
@@ -141,7 +141,7 @@ public record RestoreReadiness(
     }
 
     /// Corrects the stored result after a restore or a dry run has passed every check.
-    public static void confirm(Cluster cluster) {
+    public static void recordReady(Cluster cluster) {
         correct(cluster, List.of());
     }
 

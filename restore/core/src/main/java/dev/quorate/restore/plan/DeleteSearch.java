@@ -60,6 +60,7 @@ record DeleteSearch(
                         catalog.trusted().orElseThrow(),
                         Instant.now());
 
+        // The lineages of a cluster that has lost its history count only if there are no others.
         for (var lineage : catalog.withoutLost(lineagesStartedBy(until))) {
             var history =
                     timeline.lineageHistories().stream()
@@ -226,8 +227,8 @@ record DeleteSearch(
                 var found = searchGenerations(gap, generations);
                 if (found.isPresent()
                         || generations.stream()
-                                .anyMatch(generation ->
-                                        generation.outlasts(gap.first(), gap.last()))) {
+                                .anyMatch(
+                                        generation -> generation.spans(gap.first(), gap.last()))) {
                     return found;
                 }
             }

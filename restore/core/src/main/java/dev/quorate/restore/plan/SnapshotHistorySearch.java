@@ -46,7 +46,7 @@ public interface SnapshotHistorySearch {
         }
 
         /// Returns whether the key existed throughout a range of revisions.
-        boolean outlasts(long first, long last) {
+        boolean spans(long first, long last) {
             return created < first && (deleted.isEmpty() || deleted.getAsLong() > last);
         }
     }

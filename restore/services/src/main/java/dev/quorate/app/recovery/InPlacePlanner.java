@@ -57,7 +57,11 @@ import java.util.Set;
 /// 3. Let the driver place the new members.
 /// 4. Select the data: the point that the operator has named, or else the best source that
 ///    [RecoverySourceSelector] finds.
-/// 5. Check the [InPlacePrerequisites], and describe the steps, the losses and the [InPlaceNotes].
+/// 5. Check the [InPlacePrerequisites], the login and the known faults. Describe the steps, the
+///    losses and the [InPlaceNotes].
+///
+/// Planning changes no member. It may update the cluster record and the stored readiness, and a
+/// driver may start Jobs to read volumes.
 ///
 /// One instance serves one command. Closing it deletes the temporary files of its plan.
 public final class InPlacePlanner implements Closeable {
@@ -141,7 +145,7 @@ public final class InPlacePlanner implements Closeable {
         try {
             report = driver.report(view);
         } catch (OperatorException refused) {
-            throw RestoreReadiness.refute(cluster.handle(), refused);
+            throw RestoreReadiness.recordRefusal(cluster.handle(), refused);
         }
         if (cluster.blocks().isPresent()
                 && DataReplacement.catchUp(
@@ -286,7 +290,8 @@ public final class InPlacePlanner implements Closeable {
                         .choose(request, report, view, from);
         RecoverySource.Usable selected = choice.selected().orElseThrow();
         RecoverySource.Point point = selected.point();
-        boolean again = DataReplacementPlanner.sourceMayChange(cluster.record(), request);
+        boolean comparesAgainAfterStop =
+                DataReplacementPlanner.sourceMayChange(cluster.record(), request);
         RestoreService.Plan source =
                 sources.plan(
                         cluster,
@@ -294,7 +299,7 @@ public final class InPlacePlanner implements Closeable {
                         layout,
                         view,
                         Math.max(choice.highestRevision(), highestRevision()),
-                        again ? comparing.elapsed() : Duration.ZERO,
+                        comparesAgainAfterStop ? comparing.elapsed() : Duration.ZERO,
                         resources);
         var origin =
                 new LineageOrigin(cluster.handle().name(), point.lineage(), selected.revision());
@@ -321,11 +326,11 @@ public final class InPlacePlanner implements Closeable {
         try {
             new InPlacePrerequisites(cluster, binaries).requireToBegin(layout.request(), source);
         } catch (OperatorException refused) {
-            throw RestoreReadiness.refute(cluster.handle(), refused);
+            throw RestoreReadiness.recordRefusal(cluster.handle(), refused);
         }
         notes.addAll(safeguards.requireUsable(request, source, view));
         if (layout.unreachable().isEmpty() && cluster.options().specFile().isEmpty()) {
-            RestoreReadiness.confirm(cluster.handle());
+            RestoreReadiness.recordReady(cluster.handle());
         }
 
         notes.addAll(cluster.files().plan(FileRebuild.DataTime.at(dataTime(request, data))));
@@ -338,7 +343,7 @@ public final class InPlacePlanner implements Closeable {
         return new InPlacePlan(
                 record.name(),
                 cluster.options().fromCluster(),
-                false,
+                /* resumed= */ false,
                 choice.sources(),
                 choice.selected().map(usable -> usable.source().name()),
                 work.order().revision(),
@@ -416,7 +421,7 @@ public final class InPlacePlanner implements Closeable {
         try {
             return cluster.layout(version, registry, view);
         } catch (OperatorException refused) {
-            throw RestoreReadiness.refute(cluster.handle(), refused);
+            throw RestoreReadiness.recordRefusal(cluster.handle(), refused);
         }
     }
 

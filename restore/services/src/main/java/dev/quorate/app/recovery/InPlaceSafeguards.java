@@ -137,7 +137,7 @@ final class InPlaceSafeguards {
         try {
             knownFaults(source, view).require(waivesFaults(request), cluster.progress());
         } catch (OperatorException refused) {
-            throw RestoreReadiness.refute(cluster.handle(), refused);
+            throw RestoreReadiness.recordRefusal(cluster.handle(), refused);
         }
     }
 

@@ -84,7 +84,7 @@ public final class InPlaceService {
         try {
             opened = targets.open(cluster, options, progress);
         } catch (OperatorException refused) {
-            throw RestoreReadiness.refute(cluster, refused);
+            throw RestoreReadiness.recordRefusal(cluster, refused);
         }
         return new InPlacePlanner(
                 opened, registry, sources, repositories, binaries, installer, commandTime);

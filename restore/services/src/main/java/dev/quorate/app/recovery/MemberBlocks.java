@@ -9,6 +9,10 @@ import java.util.List;
 /// Stops members that their platform would otherwise start again, such as the pods of a
 /// StatefulSet. A block outlasts the command, and ends when the data is replaced. [SurvivorBlocker]
 /// decides which members to block.
+///
+/// A platform that restarts members also restarts emptied ones, which can then bootstrap again with
+/// the old cluster ID. So for an installation with blocks, a recovery also tells bootstraps apart,
+/// and asks whether a quorum lacks the writes of a stopped member.
 public interface MemberBlocks {
     /// Returns the name of each member's host, whether or not it exists now.
     List<String> names();

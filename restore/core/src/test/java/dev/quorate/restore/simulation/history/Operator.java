@@ -37,6 +37,6 @@ record Operator(HistoryWorld world) {
                 .withUnrecorded(Restores.unrecordedForks(world, world.primary))
                 .all()
                 .stream()
-                .allMatch(Branch::recorded);
+                .allMatch(Branch::hasOwnLineage);
     }
 }
