@@ -346,6 +346,59 @@ class AdoptedRecoveryScenariosTest {
         assertThat(killed).isGreaterThan(1);
     }
 
+    /// The two members that still have their old data form a quorum.
+    @ParameterizedTest
+    @FieldSource("KINDS")
+    void writesAreKeptIfTheOwnerStartsTheMembersAfterAPartialSwap(InstallationKind kind)
+            throws IOException {
+        Story.playAdopted(
+                kind,
+                story -> {
+                    Runnable reconnect = separateMembers(story);
+                    killAfterTheFirstSwap(story, RECOVER);
+                    int before = story.deployment.application.acknowledged().size();
+                    reconnect.run();
+                    NODES.forEach(owner(story)::forceStart);
+                    story.deployment.pass(8);
+                    var acknowledged = story.deployment.application.acknowledged();
+                    assertThat(acknowledged).hasSizeGreaterThan(before);
+
+                    story.day.recover();
+
+                    assertThat(story.keys()).containsAll(acknowledged.keySet());
+                });
+    }
+
+    /// The pod that has run beside the old members must get its restored data again.
+    @Test
+    void restoreOfPodsResumesIfTheOwnerStartsThemAfterAPartialSwap() throws IOException {
+        Story.playAdopted(
+                InstallationKind.STATEFULSET,
+                story -> {
+                    String restore = story.backUp();
+                    story.deployment.application.close();
+                    killAfterTheFirstSwap(story, restore);
+                    NODES.forEach(owner(story)::forceStart);
+                    story.deployment.pass(8);
+
+                    assertThat(story.run(restore).expect(0).err()).contains("every member matches");
+
+                    assertThat(story.deployment.serving()).isEqualTo(NODES);
+                    assertThat(owner(story).node(1).quarantines()).isEqualTo(2);
+                });
+    }
+
+    private static void killAfterTheFirstSwap(Story story, String line)
+            throws IOException, InterruptedException {
+        story.deployment.manager.atEachStep((command, _) -> {
+            if (owner(story).hasRestoredData(1)) {
+                command.kill();
+            }
+        });
+        story.run(line).expect(Manager.KILLED);
+        story.deployment.manager.atEachStep((_, _) -> {});
+    }
+
     /// One play of a sweep.
     private interface Trial {
         /// Returns false if the command has ended before this step.

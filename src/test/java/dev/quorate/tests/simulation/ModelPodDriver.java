@@ -23,12 +23,14 @@ import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.restore.adopted.MarkedData;
 import dev.quorate.statefulset.RestoreAnnotation;
+import dev.quorate.statefulset.VolumeMarks;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
 
@@ -89,34 +91,20 @@ final class ModelPodDriver extends ModelDriver implements MemberBlocks {
 
     @Override
     DataReport report(boolean quorum) throws IOException {
-        Incarnation unfinished =
-                deployment
-                        .annotation
-                        .filter(last -> !last.finished())
-                        .map(RestoreAnnotation::incarnation)
-                        .orElse(Incarnation.NONE);
+        var found = new HashMap<String, List<Directory>>();
+        for (int node : owner.installed()) {
+            found.put(host(node), scripts.directories(node));
+        }
+        var marks = new VolumeMarks(found, found.size(), deployment.annotation);
         var members = new ArrayList<MarkedData>();
         for (int node : owner.installed()) {
-            List<Directory> directories =
-                    scripts.directories(node).stream()
-                            .map(found -> withProgress(found, unfinished))
-                            .toList();
             members.add(
                     new MarkedData(
                             placement(node),
                             Activity.of(quorum && isScaledUp(), pod(node).exists()),
-                            directories));
+                            marks.directories(host(node))));
         }
         return MarkedData.report(members, cluster.record(), Instant.EPOCH);
-    }
-
-    /// The volumes are in use when a restore finishes, so only the annotation can say so.
-    private static Directory withProgress(Directory found, Incarnation unfinished) {
-        boolean finished =
-                found.name().equals(".")
-                        && found.progress().equals("started")
-                        && !found.mark().equals(unfinished);
-        return finished ? new Directory(found.name(), found.mark(), "finished") : found;
     }
 
     /// A pod is ready while its member serves.

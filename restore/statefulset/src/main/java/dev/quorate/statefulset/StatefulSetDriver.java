@@ -52,6 +52,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -228,11 +229,9 @@ public final class StatefulSetDriver implements InPlaceDriver {
         var existing = api.pods().stream().map(StatefulSetApi::name).toList();
         var wanted = object.at("/spec/replicas").asInt(1) > 0;
         var quorum = wanted && healthy;
-        var unfinished =
-                RestoreAnnotation.read(cluster, object)
-                        .filter(last -> !last.finished())
-                        .map(RestoreAnnotation::incarnation)
-                        .orElse(Incarnation.NONE);
+        var marks =
+                new VolumeMarks(
+                        directories(), set.pods().size(), RestoreAnnotation.read(cluster, object));
         List<String> fenced = leftOut().stream().filter(pods.blocked()::contains).toList();
         var members = new ArrayList<MarkedData>();
         for (EtcdPod pod : reachable()) {
@@ -241,7 +240,8 @@ public final class StatefulSetDriver implements InPlaceDriver {
                     fenced.contains(pod.name())
                             ? Activity.STOPPED
                             : Activity.of(quorum, wanted || existing.contains(pod.name()));
-            members.add(new MarkedData(set.placement(pod), activity, directories(pod, unfinished)));
+            members.add(
+                    new MarkedData(set.placement(pod), activity, marks.directories(pod.name())));
         }
         return MarkedData.report(members, cluster.record(), Instant.EPOCH);
     }
@@ -280,31 +280,20 @@ public final class StatefulSetDriver implements InPlaceDriver {
         return facts.getOrDefault(pod.name(), List.of());
     }
 
-    /// Returns the data directories on a pod's volume, with their marks. The annotation says
-    /// whether a restore has finished, because the volumes are in use by then.
-    private List<Directory> directories(EtcdPod pod, Incarnation unfinished) {
-        // A member that was replaced since the start has no mark, but it does not have the old
-        // data.
-        var replaced =
-                set.pods().stream()
-                                .anyMatch(other ->
-                                        facts(other).contains(". %s started".formatted(unfinished)))
-                        && facts(pod).stream()
-                                .noneMatch(line -> line.startsWith("quorate-staged-" + unfinished));
-        return facts(pod).stream()
-                .filter(line -> !(replaced && line.equals(". - -")))
-                .map(line -> line.split(" ", -1))
-                .filter(fields -> fields.length == 3)
-                .map(fields ->
-                        new Directory(
-                                fields[0],
-                                new Incarnation(fields[1]),
-                                fields[0].equals(".")
-                                                && fields[2].equals("started")
-                                                && !fields[1].equals(unfinished.text())
-                                        ? "finished"
-                                        : fields[2]))
-                .toList();
+    /// Returns the data directories in the last facts, by pod.
+    private Map<String, List<Directory>> directories() {
+        var byPod = new HashMap<String, List<Directory>>();
+        for (EtcdPod pod : set.pods()) {
+            byPod.put(
+                    pod.name(),
+                    facts(pod).stream()
+                            .map(line -> line.split(" ", -1))
+                            .filter(fields -> fields.length == 3)
+                            .map(fields ->
+                                    new Directory(fields[0], new Incarnation(fields[1]), fields[2]))
+                            .toList());
+        }
+        return byPod;
     }
 
     @Override

@@ -96,7 +96,8 @@ quarantine_script_files() {
 swap() {
     lock
     staged=$home/quorate-staged-$1 log=${wal:+$logs/quorate-staged-$1.wal}
-    [ "$(read_mark "$data/member/quorate-incarnation")" != "$1" ] || return 0
+    # Restored data that has met the old members is staged again, and replaced.
+    [ -d "$staged/member" ] || [ "$(read_mark "$data/member/quorate-incarnation")" != "$1" ] || return 0
     [ -d "$staged/member" ] || refuse "the restored data is missing from $home"
     is_unused "$data" 0 || refuse "etcd is still running on $data"
     name=quarantine-$2 n=0

@@ -26,6 +26,9 @@ final class DataDir {
 
     String progress = "-";
 
+    /// Whether etcd has written to the files.
+    boolean used;
+
     private DataDir(
             long memberId,
             long clusterId,

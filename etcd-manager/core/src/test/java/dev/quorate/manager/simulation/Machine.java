@@ -229,6 +229,7 @@ final class Machine {
     void run(Member member, boolean fresh, List<String> flags) {
         commandLine = Stream.concat(Stream.of("etcd"), flags.stream()).toList();
         process = member;
+        member.data().used = true;
         pid = world.nextPid();
         processStartedAt = world.wall();
         data = member.data();

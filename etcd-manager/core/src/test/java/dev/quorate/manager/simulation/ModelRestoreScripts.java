@@ -92,8 +92,14 @@ public final class ModelRestoreScripts {
         return directories;
     }
 
-    private static Directory describe(String name, DataDir data) {
-        return new Directory(name, data.mark, data.progress);
+    /// `volume.sh` also reports restored data as started if somebody else has started etcd on it.
+    private Directory describe(String name, DataDir data) {
+        boolean usedUnmarked =
+                owner.hasPods()
+                        && data.used
+                        && !data.mark.text().equals("-")
+                        && data.progress.equals("-");
+        return new Directory(name, data.mark, usedUnmarked ? "started" : data.progress);
     }
 
     /// Returns the ID in the log of the data that is in place.
@@ -150,7 +156,9 @@ public final class ModelRestoreScripts {
     /// @param old names the quarantine directory
     public void swap(int node, Incarnation incarnation, String old)
             throws IOException, InterruptedException {
-        if (read(node).data().filter(data -> data.mark.equals(incarnation)).isPresent()) {
+        Machine found = read(node);
+        if (found.staged.isEmpty()
+                && found.data().filter(data -> data.mark.equals(incarnation)).isPresent()) {
             return;
         }
         change(
