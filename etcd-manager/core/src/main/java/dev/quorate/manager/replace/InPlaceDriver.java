@@ -114,7 +114,7 @@ public interface InPlaceDriver extends AutoCloseable {
     void apply(Phase phase, Intent.Restore request, ReplacementSnapshot source, HeldLock lock)
             throws IOException, InterruptedException;
 
-    /// Returns whether somebody may have started the old members after phase `STOP` of this
+    /// Returns whether another client may have started the old members after phase `STOP` of this
     /// replacement, even if they are stopped again. Members that stay blocked need no such check.
     default boolean mayHaveRunSinceStop(Incarnation incarnation)
             throws IOException, InterruptedException {

@@ -92,7 +92,7 @@ public final class ModelRestoreScripts {
         return directories;
     }
 
-    /// `volume.sh` also reports restored data as started if somebody else has started etcd on it.
+    /// `volume.sh` also reports restored data as started if another client has started etcd on it.
     private Directory describe(String name, DataDir data) {
         boolean usedUnmarked =
                 owner.hasPods()

@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Set;
 
-/// What the services of a cluster's lifecycle need from its backups. The wiring implements it,
+/// Gives the services of a cluster's lifecycle access to its backups. The wiring implements it,
 /// because the modules of backup and status depend on this one.
 public interface ClusterBackups {
     /// Returns whether the state records a backup. It does not contact the store.
