@@ -293,7 +293,11 @@ final class ModelPodHosts implements NodeHosts {
     @Override
     public DataFiles files(HostSpec host) {
         requireApi();
-        if (node(host).pod().volumeProblem.isPresent()) {
+        ModelPod pod = node(host).pod();
+        NodeFacts.Service service = node(host).facts().service();
+        boolean fails = pod.phase(service.processAge()) == PodView.Phase.FAILING;
+        boolean down = service.activity() == Activity.BLOCKED || (fails && service.mayBeDown());
+        if (!down || pod.volumeProblem.isPresent()) {
             return DataFiles.NONE;
         }
         set.volumeReads++;
