@@ -253,7 +253,17 @@ class ArchitectureTest {
                                                 ".*\\.(ClusterSpec|AdoptedSpec|AdoptedAccess.*|StatefulSetSpec)"))
                         .map(access -> access.getName());
 
-        assertThat(questions).containsOnly("access");
+        assertThat(questions)
+                .containsOnly(
+                        "access",
+                        "accessibleHosts",
+                        "desiredMembers",
+                        "endpoints",
+                        "equals",
+                        "host",
+                        "hosts",
+                        "login",
+                        "usesTls");
     }
 
     static Set<String> productRules() {

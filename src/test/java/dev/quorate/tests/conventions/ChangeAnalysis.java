@@ -41,9 +41,11 @@ final class ChangeAnalysis extends ArchCondition<JavaClass> {
     /// Updates a machine's copy of shared files, which is part of reading them.
     private static final String REFRESH = "dev.quorate.manager.state.etcd.EtcdStateStore.files(";
 
+    /// `NodePreparation` is a use case, although it lies in a plug-in.
     private static final Pattern LOWER_MODULES =
             Pattern.compile(
-                    "dev\\.quorate\\.(io|certs|manager|backup|restore|nodes|statefulset)\\b.*");
+                    "dev\\.quorate\\.(?!nodes\\.kubeadm\\.NodePreparation)"
+                            + "(io|certs|manager|backup|restore|nodes|statefulset)\\b.*");
 
     ChangeAnalysis() {
         super("reach changes only through dev.quorate.app");

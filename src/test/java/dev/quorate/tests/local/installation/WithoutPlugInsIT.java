@@ -90,7 +90,10 @@ class WithoutPlugInsIT {
     @Test
     void backsUpAStatefulSetButRefusesToChangeIt() throws Exception {
         try (var etcd = UnmanagedEtcd.start(AdoptedRelease.VERSION, files, 1, Transport.PLAIN)) {
-            run("cluster adopt -f " + statefulSetSpec(etcd.urls().getFirst())).expect(0);
+            Path spec = statefulSetSpec(etcd.urls().getFirst());
+            Path key = files.resolve("key.pem");
+            run("certs signing-key --to-file " + key).expect(0);
+            run("cluster adopt -f %s --signing-key %s".formatted(spec, key)).expect(0);
             run("backup now -c prod").expect(0);
 
             run("restore run -c prod --latest --in-place --confirm prod")

@@ -384,7 +384,8 @@ public final class ManagerTakeover {
                 SigningKeyRotation.Rotated rotated =
                         keys.takeOver(
                                 cluster,
-                                plan.inputs().leakedSince(),
+                                new SigningKeyRotation.Request(
+                                        plan.inputs().leakedSince(), /* omitUnreadable= */ false),
                                 timeouts.operation(),
                                 caller,
                                 progress);

@@ -164,9 +164,11 @@ public final class SigningKeyRotation {
     ///
     /// The caller holds the operation lock. No member is contacted, and no backup is taken. Stores
     /// that the caller has opened before still have the old key.
+    ///
+    /// @param request only its time of the leak counts
     public Rotated takeOver(
             Cluster cluster,
-            Optional<Instant> leakedSince,
+            Request request,
             Duration lockTimeout,
             Caller caller,
             ProgressListener progress)
@@ -180,7 +182,7 @@ public final class SigningKeyRotation {
                                 lockTimeout);
                 HeldLock lock = CurrentSigner.lockForRotation(cluster, caller.user(), lockTimeout);
                 ClusterStore store = ClusterStore.open(stores, cluster)) {
-            SuccessorKey successor = scan(cluster, store, leakedSince, progress);
+            SuccessorKey successor = scan(cluster, store, request, progress);
 
             Plan done = describe(cluster, successor);
             done.warnings().forEach(progress::warning);
@@ -210,7 +212,7 @@ public final class SigningKeyRotation {
         requireCurrentManager(cluster, request, progress);
         try (ClusterStore store = ClusterStore.open(stores, cluster)) {
             requireOwnStore(cluster, request, store.repository());
-            SuccessorKey successor = scan(cluster, store, request.leakedSince(), progress);
+            SuccessorKey successor = scan(cluster, store, request, progress);
             if (!successor.omissions().isEmpty() && !request.omitUnreadable()) {
                 throw ErrorCode.UNSAFE.error(
                         "cannot endorse all backups: " + String.join("; ", successor.omissions()),
@@ -291,23 +293,20 @@ public final class SigningKeyRotation {
     }
 
     private SuccessorKey scan(
-            Cluster cluster,
-            ClusterStore store,
-            Optional<Instant> leakedSince,
-            ProgressListener progress)
+            Cluster cluster, ClusterStore store, Request request, ProgressListener progress)
             throws IOException {
         var successor =
                 new SuccessorKey(
                         stores,
                         cluster.name(),
                         currentKey(cluster),
-                        leakedSince,
+                        request.leakedSince(),
                         cluster.state().store().shared());
         List<VerifyingKey> rivals = store.repository().successions().rivals(currentKey(cluster));
         successor.depose(rivals);
         // What a retired key has signed since stays untrusted. After a leak, the rival may be the
         // forger, so the time decides instead.
-        if (leakedSince.isEmpty()) {
+        if (request.leakedSince().isEmpty()) {
             store.repository().successions().withEndorsements(rivals).forEach(successor::respect);
         }
         Optional<StoreAddress> secondary = cluster.spec().backup().secondary();
