@@ -13,7 +13,6 @@ import java.util.zip.CRC32C;
 /// With a log, etcd ignores the `--initial-cluster` flags, and learns its peers from their requests
 /// (`bootstrapClusterWithWAL`). So a learner joins with the owner's unchanged settings. The header
 /// has no entry, vote or membership. etcd does not document this use; see ADR 3.
-
 public record LogHeader(MemberId member, long clusterId) {
     public static final String SEGMENT = "0000000000000000-0000000000000000.wal";
 

@@ -8,9 +8,8 @@ import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.IOException;
 
-/// What the services of a cluster's lifecycle need to know about its backup stores. `StoreAccess`
+/// Gives the services of a cluster's lifecycle access to its backup stores. `StoreAccess`
 /// implements it in `backup/services`, which depends on this module.
-
 public interface ClusterStores {
     /// Adds the settings that the environment supplies to an address, except credentials.
     StoreAddress complete(StoreAddress address);

@@ -25,7 +25,6 @@ import java.util.Optional;
 import java.util.zip.GZIPOutputStream;
 
 /// Tests what the files of a node say about its log.
-
 class NodeReportTest {
     private static final NodeFacts.Settings SETTINGS =
             new NodeFacts.Settings(

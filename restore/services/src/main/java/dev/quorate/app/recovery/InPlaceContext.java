@@ -11,7 +11,7 @@ import dev.quorate.manager.observe.ClusterView;
 import java.io.IOException;
 import java.util.Map;
 
-/// What an [Installation] needs from the command that replaces a cluster's data.
+/// The options and services with which an [Installation] opens a cluster.
 ///
 /// @param variables the environment, which may name a kubeconfig
 public record InPlaceContext(
