@@ -7,6 +7,7 @@ import dev.quorate.backup.snapshot.SnapshotBuilder;
 import dev.quorate.backup.snapshot.SnapshotBytes;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.manager.simulation.Keyspace;
+import dev.quorate.manager.simulation.MemberHistory;
 import dev.quorate.manager.simulation.MemberImage;
 import dev.quorate.restore.rescue.read.Message;
 
@@ -33,6 +34,7 @@ final class MemberFiles {
     private static final int ENTRY = 2;
     private static final int HARD_STATE = 3;
     private static final int CHECKSUM = 4;
+    private static final int SNAPSHOT = 5;
 
     private MemberFiles() {}
 
@@ -50,6 +52,11 @@ final class MemberFiles {
     }
 
     private static SnapshotBuilder records(MemberImage member) {
+        return records(member, Map.of());
+    }
+
+    /// @param json the stored form of the members that have more than an ID
+    private static SnapshotBuilder records(MemberImage member, Map<Long, String> json) {
         var builder =
                 SnapshotBuilder.empty()
                         .without("members")
@@ -64,7 +71,11 @@ final class MemberFiles {
                         builder.record(
                                 "members",
                                 Long.toHexString(id),
-                                utf8("{\"id\":%s}".formatted(Long.toUnsignedString(id)))));
+                                utf8(
+                                        json.getOrDefault(
+                                                id,
+                                                "{\"id\":%s}"
+                                                        .formatted(Long.toUnsignedString(id))))));
         Keyspace keys = member.keys();
         if (keys.compactRevision() > 0) {
             builder.compacted(keys.compactRevision(), keys.compactRevision());
@@ -101,63 +112,89 @@ final class MemberFiles {
     /// Writes a `member` directory whose database includes its whole log, so that no etcd must
     /// replay it.
     static void write(MemberImage member, Path directory) throws IOException {
-        write(member, List.of(), directory);
+        write(member, records(member), List.of(lastEntry(member)), directory);
     }
 
     /// Writes a `member` directory whose log ends in a request that only etcd can replay.
     static void writeWithUnappliedPut(MemberImage member, Path directory) throws IOException {
-        // An InternalRaftRequest of `raft_internal.proto`, with a put and a header.
-        byte[] request =
-                new Message.Writer()
-                        .bytes(4, new Message.Writer().bytes(1, utf8(key(0))).toArray())
-                        .bytes(100, new Message.Writer().number(1, 1).toArray())
-                        .toArray();
-        write(member, List.of(request), directory);
+        LogRecord unapplied = entry(member.term(), member.index() + 1, put(0));
+        write(member, records(member), List.of(lastEntry(member), unapplied), directory);
     }
 
-    private static void write(MemberImage member, List<byte[]> unapplied, Path directory)
+    /// Like [#write], but with the log from its first entry, and with the members' attributes.
+    static void writeWithHistory(MemberImage member, MemberHistory history, Path directory)
+            throws IOException {
+        var log = new ArrayList<LogRecord>();
+        for (MemberHistory.Logged logged : history.log()) {
+            byte[] request =
+                    logged.write().isPresent()
+                            ? put(logged.write().getAsInt())
+                            : otherRequest(logged.request());
+            log.add(entry(logged.term(), logged.index(), request));
+        }
+        if (history.restored()) {
+            // A restore takes a Raft snapshot in term 1.
+            log.add(new LogRecord(SNAPSHOT, new Message.Writer().number(1, 1).number(2, 1)));
+        }
+        write(member, records(member, history.members()), log, directory);
+    }
+
+    private record LogRecord(int type, Message.Writer data) {}
+
+    private static LogRecord lastEntry(MemberImage member) {
+        return entry(member.term(), member.index(), new byte[0]);
+    }
+
+    private static LogRecord entry(long term, long index, byte[] request) {
+        var entry = new Message.Writer().number(2, term).number(3, index);
+        return new LogRecord(ENTRY, request.length == 0 ? entry : entry.bytes(4, request));
+    }
+
+    /// Returns an InternalRaftRequest of `raft_internal.proto`, with a put and a header.
+    private static byte[] put(int write) {
+        return new Message.Writer()
+                .bytes(4, new Message.Writer().bytes(1, utf8(key(write))).toArray())
+                .bytes(100, new Message.Writer().number(1, 1).toArray())
+                .toArray();
+    }
+
+    /// Returns a request without a header, which a rescue does not replay.
+    private static byte[] otherRequest(String description) {
+        if (description.isEmpty()) {
+            return new byte[0];
+        }
+        return new Message.Writer().bytes(2, utf8(description)).toArray();
+    }
+
+    private static void write(
+            MemberImage member, SnapshotBuilder database, List<LogRecord> entries, Path directory)
             throws IOException {
         Files.write(
                 Files.createDirectories(directory.resolve("snap")).resolve("db"),
-                database(member).withoutTrailer().array());
+                database.build().withoutTrailer().array());
+        var records = new ArrayList<LogRecord>();
+        records.add(new LogRecord(CHECKSUM, new Message.Writer()));
+        records.add(
+                new LogRecord(
+                        METADATA,
+                        new Message.Writer()
+                                .number(1, member.memberId())
+                                .number(2, member.clusterId())));
+        records.addAll(entries);
+        records.add(
+                new LogRecord(
+                        HARD_STATE,
+                        new Message.Writer().number(1, member.term()).number(3, member.index())));
+
         var log = new ByteArrayOutputStream();
         var checksum = new CRC32C();
-        var records =
-                new ArrayList<>(
-                        List.of(
-                                Map.entry(CHECKSUM, new Message.Writer()),
-                                Map.entry(
-                                        METADATA,
-                                        new Message.Writer()
-                                                .number(1, member.memberId())
-                                                .number(2, member.clusterId())),
-                                Map.entry(
-                                        ENTRY,
-                                        new Message.Writer()
-                                                .number(2, member.term())
-                                                .number(3, member.index())),
-                                Map.entry(
-                                        HARD_STATE,
-                                        new Message.Writer()
-                                                .number(1, member.term())
-                                                .number(3, member.index()))));
-        long index = member.index();
-        for (byte[] request : unapplied) {
-            records.add(
-                    Map.entry(
-                            ENTRY,
-                            new Message.Writer()
-                                    .number(2, member.term())
-                                    .number(3, ++index)
-                                    .bytes(4, request)));
-        }
         for (var record : records) {
-            byte[] data = record.getValue().toArray();
+            byte[] data = record.data().toArray();
             checksum.update(data);
             appendFrame(
                     log,
                     new Message.Writer()
-                            .number(1, record.getKey())
+                            .number(1, record.type())
                             .always(2, checksum.getValue())
                             .bytes(3, data)
                             .toArray());

@@ -111,10 +111,18 @@ final class ModelPorts {
     private void copyData(HostSpec host, Optional<String> quarantined, Path target)
             throws IOException {
         ModelSite site = deployment.site;
-        MemberFiles.write(
-                site.logged(site.hostOf(host), quarantined)
-                        .orElseThrow(() -> new NoSuchFileException(host.dataDir().toString())),
-                target);
+        int index = site.hostOf(host);
+        MemberImage member =
+                site.logged(index, quarantined)
+                        .orElseThrow(() -> new NoSuchFileException(host.dataDir().toString()));
+        // Only an owner's members can bootstrap again. With a whole log, the rescue of a damaged
+        // database would need a real etcd.
+        if (deployment.adopted() && !site.hasCorruptData(index)) {
+            MemberFiles.writeWithHistory(
+                    member, site.history(index, quarantined).orElseThrow(), target);
+        } else {
+            MemberFiles.write(member, target);
+        }
         if (quarantined.isEmpty() && site.hasCorruptData(site.hostOf(host))) {
             MemberFiles.overwritePages(target);
         }

@@ -126,6 +126,7 @@ final class RecoveryDay {
         if (gaveUpHosts && last.exitCode() == 0) {
             acceptSavedWrites();
         }
+        takeNextBackupOfEmptyCluster();
         // This also checks that a confirmed plan has announced each lost write.
         story.day.recover();
         if (command == Command.RECOVERY) {
@@ -331,7 +332,13 @@ final class RecoveryDay {
                         .as("restart-before-replacing: every member had its data")
                         .doesNotContain("Type the cluster name");
             }
-            if (attempt == 1 && line.startsWith("dr ") && serving && !changedBeforePrompt) {
+            // The operator of an adopted cluster may prefer a member outside the quorum.
+            boolean namesOutsider = deployment.adopted() && line.contains("--from");
+            if (attempt == 1
+                    && line.startsWith("dr ")
+                    && serving
+                    && !changedBeforePrompt
+                    && !namesOutsider) {
                 assertThat(run.err())
                         .as("silence-is-not-failure: the cluster had quorum")
                         .doesNotContain("Type the cluster name");
@@ -372,6 +379,14 @@ final class RecoveryDay {
         story.run("cluster apply");
         if (story.run("cluster status").out().contains("split brain")) {
             story.run("backup accept-loss").expect(0);
+        }
+    }
+
+    /// Members that have all started empty soon pass the revision of these small backups. Only the
+    /// next backup then shows that the history differs, because it compares hashes.
+    private void takeNextBackupOfEmptyCluster() throws IOException, InterruptedException {
+        if (members.stream().allMatch(deployment.application::hasStartedEmpty)) {
+            story.run("backup now");
         }
     }
 

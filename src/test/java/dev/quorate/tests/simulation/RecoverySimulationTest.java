@@ -77,6 +77,13 @@ class RecoverySimulationTest {
         assertThat(failureOf(306_695_592, Kind.MANAGED)).isEmpty();
     }
 
+    /// With these seeds, two emptied members bootstrap again beside a survivor.
+    @Test
+    void logsOfARepeatedBootstrapAreNoMajority() {
+        assertThat(failureOf(50_033, Kind.NODES)).isEmpty();
+        assertThat(failureOf(50_018, Kind.PODS)).isEmpty();
+    }
+
     /// Returns the first line of the failure, and saves its transcript.
     private static Optional<String> failureOf(long seed, Kind kind) {
         try (Deployment deployment = kind.deploy(seed)) {

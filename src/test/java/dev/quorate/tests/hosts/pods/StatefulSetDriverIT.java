@@ -3,13 +3,20 @@ package dev.quorate.tests.hosts.pods;
 import static dev.quorate.tests.support.hosts.EtcdStatefulSet.Option.VOLUME_ROOT;
 import static dev.quorate.tests.support.hosts.EtcdStatefulSet.Option.WAL_DIR;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import dev.quorate.app.ProgressListener;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.replace.DataReplacementPlanner;
 import dev.quorate.manager.replace.InPlaceDriver;
+import dev.quorate.manager.replace.Phase;
 import dev.quorate.restore.kubernetes.KubeClient;
 import dev.quorate.statefulset.StatefulSetApi;
 import dev.quorate.statefulset.StatefulSetDriver;
+import dev.quorate.tests.local.restores.DriverPhases;
 import dev.quorate.tests.local.restores.InPlaceDriverContract;
 import dev.quorate.tests.local.restores.Obstacle;
 import dev.quorate.tests.support.hosts.PodCluster;
@@ -107,6 +114,43 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
                 ProgressListener.NONE,
                 _ -> {},
                 Optional::empty);
+    }
+
+    /// Scales the StatefulSet up between the stop and the swap, and again after a swap that has
+    /// reached only one volume.
+    @Override
+    protected void disturb(
+            InPlaceDriver target, Intent.Restore request, DriverPhases.PhaseRunner phases)
+            throws Exception {
+        phases.apply(Phase.STAGE);
+        phases.apply(Phase.STOP);
+        assertThat(target.mayHaveRunSinceStop(request.incarnation())).isFalse();
+        kubectl("scale statefulset etcd --replicas 1");
+        kubectl("scale statefulset etcd --replicas 0");
+        assertThat(target.mayHaveRunSinceStop(request.incarnation())).isTrue();
+
+        phases.apply(Phase.STOP);
+        assertThat(target.mayHaveRunSinceStop(request.incarnation())).isFalse();
+        String eachStagedCopy =
+                "for d in /var/lib/volumes/%s/data-etcd-[12]/quorate-staged-%s; do %s; done";
+        kubernetes
+                .node()
+                .succeed(
+                        eachStagedCopy.formatted(
+                                namespace, request.incarnation(), "mv $d/member $d/hidden"));
+        assertThatThrownBy(() -> phases.apply(Phase.SWAP))
+                .hasMessageContaining("the restored data is missing");
+        kubernetes
+                .node()
+                .succeed(
+                        eachStagedCopy.formatted(
+                                namespace, request.incarnation(), "mv $d/hidden $d/member"));
+        kubectl("scale statefulset etcd --replicas 3");
+        kubectl("wait --for jsonpath={.status.readyReplicas}=3 statefulset/etcd --timeout 3m");
+
+        assertThat(DataReplacementPlanner.next(request, target.report(), /* unverified= */ true))
+                .as("the phase after restored data has run beside the old members")
+                .isEqualTo(Phase.STAGE);
     }
 
     private Path limitedKubeconfig() throws Exception {

@@ -24,7 +24,22 @@ import java.util.Optional;
 
 /// The part of the [InPlaceDriverContract] that needs no real etcd, so that the simulation's
 /// drivers pass it too: every phase is reported, and can be repeated without harm.
-public record DriverPhases(Services services, Cluster cluster, Opener opener) {
+public record DriverPhases(Services services, Cluster cluster, Opener opener, Owner owner) {
+    public DriverPhases(Services services, Cluster cluster, Opener opener) {
+        this(services, cluster, opener, (_, _, _) -> {});
+    }
+
+    /// Disturbs a first attempt, which the phases must then repeat from the start.
+    public interface Owner {
+        void disturb(InPlaceDriver target, Intent.Restore request, PhaseRunner phases)
+                throws Exception;
+    }
+
+    /// Completes a phase of the replacement.
+    public interface PhaseRunner {
+        void apply(Phase phase) throws Exception;
+    }
+
     /// Opens the target as a new process would.
     public interface Opener {
         InPlaceDriver open(Cluster cluster) throws Exception;
@@ -61,6 +76,7 @@ public record DriverPhases(Services services, Cluster cluster, Opener opener) {
         try (var lock = cluster.lock(Role.OPERATION, "restore", "test");
                 var source = new ScratchSnapshot(cluster, etcd, services.ports().restoreTool())) {
             stagesAndDiscardsWhileOldMembersRun(target, request, source, lock, old);
+            owner.disturb(target, request, phase -> target.apply(phase, request, source, lock));
             advancesThroughThePhases(target, request, source, lock);
         }
 

@@ -10,6 +10,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.KnownMembers;
+import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.replace.DataReplacementPlanner;
@@ -61,6 +62,11 @@ public abstract class InPlaceDriverContract {
 
     /// Stops all members, and returns the obstacles that would harm running ones.
     protected abstract List<Obstacle> stopEtcd() throws Exception;
+
+    /// Acts as an owner who can start the members during a replacement; see [DriverPhases.Owner].
+    protected void disturb(
+            InPlaceDriver target, Intent.Restore request, DriverPhases.PhaseRunner phases)
+            throws Exception {}
 
     @Test
     void dryRunFailsWheneverTheRestoreWould(@TempDir Path empty) throws Exception {
@@ -158,7 +164,8 @@ public abstract class InPlaceDriverContract {
             }
             EtcdBinaries etcd =
                     EtcdReleases.on(services.machine()).findMinor(target.version()).orElseThrow();
-            new DriverPhases(services, cluster, this::open).verify(target, etcd, file, directory);
+            new DriverPhases(services, cluster, this::open, this::disturb)
+                    .verify(target, etcd, file, directory);
 
             // The hosts alone show that the restore has finished.
             quorate.run("cluster", "status", "prod");

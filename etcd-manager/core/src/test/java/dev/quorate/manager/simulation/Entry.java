@@ -24,7 +24,8 @@ record Entry(long term, long index, Change change) {
 
         record Remove(long id) implements Change {}
 
-        record Publish(long id, String name, String clientUrl) implements Change {}
+        /// @param request stands for the request ID, which contains the time (`pkg/idutil`)
+        record Publish(long id, String name, String clientUrl, long request) implements Change {}
 
         default boolean ofMembership() {
             return switch (this) {

@@ -44,7 +44,7 @@ record Membership(TreeMap<Long, Peer> byId, Set<Long> removed, List<Peer> voters
             case Change.Add(var peer) -> with(peer);
             case Change.Promote(var id) -> peer(id).map(peer -> with(peer.promoted())).orElse(this);
             case Change.Remove(var id) -> without(id);
-            case Change.Publish(var id, var name, var url) ->
+            case Change.Publish(var id, var name, var url, var _) ->
                     peer(id).map(peer -> with(peer.published(name, url))).orElse(this);
             case Change.Restored _, Change.Compact _, Change.Noop _, Change.Write _ -> this;
         };

@@ -164,10 +164,18 @@ public final class ModelSite implements AutoCloseable {
     ///
     /// @param quarantined the name of a quarantine directory to read instead
     public Optional<MemberImage> logged(int host, Optional<String> quarantined) {
+        return data(host, quarantined).map(data -> image(data, data.size()));
+    }
+
+    /// Returns the log and the member list behind [#logged].
+    public Optional<MemberHistory> history(int host, Optional<String> quarantined) {
+        return data(host, quarantined).map(MemberHistory::of);
+    }
+
+    private Optional<DataDir> data(int host, Optional<String> quarantined) {
         return quarantined
                 .map(name -> at(host).quarantined().get(Integer.parseInt(name)).data())
-                .orElse(at(host).data())
-                .map(data -> image(data, data.size()));
+                .orElse(at(host).data());
     }
 
     /// Returns what the logs in a host's quarantine lead to.

@@ -253,7 +253,8 @@ final class RaftModel {
                                     new Change.Publish(
                                             member.id(),
                                             member.name(),
-                                            member.machine().spec().clientUrl())));
+                                            member.machine().spec().clientUrl(),
+                                            world.now())));
         }
     }
 

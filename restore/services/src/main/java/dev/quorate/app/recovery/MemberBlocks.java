@@ -11,8 +11,8 @@ import java.util.List;
 /// decides which members to block.
 ///
 /// A platform that restarts members also restarts emptied ones, which can then bootstrap again with
-/// the old cluster ID. So for an installation with blocks, a recovery also tells bootstraps apart,
-/// and asks whether a quorum lacks the writes of a stopped member.
+/// the old cluster ID. So before a recovery refuses a cluster with quorum, it asks whether that
+/// quorum lacks the writes of a member that can be blocked.
 public interface MemberBlocks {
     /// Returns the name of each member's host, whether or not it exists now.
     List<String> names();

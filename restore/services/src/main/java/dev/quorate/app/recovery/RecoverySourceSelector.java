@@ -28,6 +28,7 @@ import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.replace.DataReport;
 import dev.quorate.manager.replace.SourceChoice;
 import dev.quorate.manager.replace.SourceChoice.Wanted;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.InPlace;
 import dev.quorate.manager.state.ClusterRecord.Previous;
@@ -58,7 +59,7 @@ record RecoverySourceSelector(
     ///
     /// @param from the source that the operator has named
     /// @param complete whether the sources together have every acknowledged write
-    /// @param otherClusters describes the lost writes of pods that have formed another cluster
+    /// @param otherClusters describes the lost writes of members that have formed another cluster
     record Choice(
             List<RecoverySource> sources,
             Optional<RecoverySource.Usable> selected,
@@ -208,11 +209,17 @@ record RecoverySourceSelector(
         var store = cluster.options().store();
         var address = store.isPresent() ? store.get() : cluster.handle().backupStore();
         try (var survivors =
-                new Survivors(cluster, repositories, binaries, work, from.equals(Wanted.BEST))) {
+                new Survivors(
+                        cluster,
+                        repositories,
+                        binaries,
+                        work,
+                        report.hosts().size(),
+                        from.equals(Wanted.BEST))) {
             for (var copy : report.copiesOf(state.incarnation())) {
                 survivors.fetch(copy, bytes);
             }
-            if (cluster.blocks().isPresent()) {
+            if (!cluster.handle().can(Capability.GUARD_HISTORY)) {
                 survivors.separateBootstraps(from);
             }
             var members = survivors.lineage(state.incarnation());
@@ -281,8 +288,8 @@ record RecoverySourceSelector(
                         .collect(Collectors.joining(", "));
         return ErrorCode.SPLIT_BRAIN
                 .error(
-                        "cannot tell which source has the data to keep, because the pods have the"
-                                + " data of several clusters: "
+                        "cannot tell which source has the data to keep, because the members have"
+                                + " the data of several clusters: "
                                 + found,
                         namedSources(sources)
                                 .then(

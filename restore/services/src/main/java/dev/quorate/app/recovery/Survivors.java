@@ -76,10 +76,11 @@ final class Survivors implements Closeable {
     private final TemporaryDirectory work;
     private final Map<StoppedMember, Copy> copies = new LinkedHashMap<>();
     private final List<RecoverySource> unusable = new ArrayList<>();
+    private final int hosts;
     private final boolean automatic;
 
-    /// The copies of a StatefulSet by their bootstrap, with the one to recover first. Empty for
-    /// other clusters.
+    /// The copies by their bootstrap, with the one to recover first. Empty for a managed cluster,
+    /// whose members never bootstrap again.
     private List<Bootstrap> bootstraps = List.of();
 
     private boolean majority;
@@ -88,13 +89,16 @@ final class Survivors implements Closeable {
     private Optional<StoppedMember> backup = Optional.empty();
 
     /// @param work keeps the snapshot files
+    /// @param hosts the number of hosts, including those without readable data
     /// @param automatic whether the operator has named no source
     Survivors(
             InPlaceCluster cluster,
             Repositories repositories,
             ClusterBinaries binaries,
             TemporaryDirectory work,
+            int hosts,
             boolean automatic) {
+        this.hosts = hosts;
         this.automatic = automatic;
         this.cluster = cluster;
         this.repositories = repositories;
@@ -155,7 +159,7 @@ final class Survivors implements Closeable {
                 });
     }
 
-    /// Separates the copies of pods that have bootstrapped again from those of the original
+    /// Separates the copies of members that have bootstrapped again from those of the original
     /// cluster. Must follow the last [#fetch].
     void separateBootstraps(Wanted from) throws IOException {
         var found = new ArrayList<>(Bootstrap.group(copies.keySet()));
@@ -197,8 +201,8 @@ final class Survivors implements Closeable {
         if (bootstraps.isEmpty()) {
             return false;
         }
-        int pods = cluster.blocks().orElseThrow().names().size();
-        return bootstraps.size() > 1 || bootstraps.getFirst().mayBeRepeated(pods);
+
+        return bootstraps.size() > 1 || bootstraps.getFirst().mayBeRepeated(hosts);
     }
 
     /// Returns whether only the operator can tell if a source has the data to keep. The backups may
@@ -336,12 +340,7 @@ final class Survivors implements Closeable {
         }
         if (members.isEmpty()) {
             // The database is too damaged to list the members.
-            int hosts =
-                    cluster.blocks()
-                            .map(pods -> pods.names().size())
-                            .orElse(cluster.stored().accessibleHosts().size());
             int expected = cluster.stored().desiredMembers().orElse(hosts);
-
             return 2 * complete.size() > expected;
         }
         complete.retainAll(members);
