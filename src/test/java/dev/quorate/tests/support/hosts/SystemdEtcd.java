@@ -273,8 +273,9 @@ public final class SystemdEtcd implements AutoCloseable {
 
     /// Stops a member and deletes its data.
     public void wipe(TestHost node) {
+        // If the stop comes before systemd has noticed the kill, the unit would count as crashed.
         node.succeed(
-                "systemctl kill -s KILL %1$s; systemctl stop %1$s; rm -rf %2$s/member /srv/log/wal"
+                "systemctl kill -s KILL %1$s; systemctl stop %1$s; systemctl reset-failed %1$s; rm -rf %2$s/member /srv/log/wal"
                         .formatted(style.unit, style.data));
     }
 
