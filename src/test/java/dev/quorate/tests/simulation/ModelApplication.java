@@ -23,6 +23,7 @@ final class ModelApplication extends Application {
     private final Map<String, Long> acknowledged = new HashMap<>();
     private int writes;
     private boolean stopped;
+    private boolean emptyClusterHasWrites;
 
     ModelApplication(Deployment deployment) {
         this.deployment = deployment;
@@ -43,6 +44,7 @@ final class ModelApplication extends Application {
         int id = writes++;
         boolean counts = !hasStartedEmpty(host);
         OptionalLong revision = deployment.site.write(host, id);
+        emptyClusterHasWrites |= !counts && revision.isPresent();
         if (counts) {
             revision.ifPresent(at -> acknowledged.put(MemberFiles.key(id), at));
         }
@@ -56,6 +58,11 @@ final class ModelApplication extends Application {
                 && !acknowledged.isEmpty()
                 && deployment.site.serves(host)
                 && !deployment.site.served(host).keys().writes().containsValue(FIRST_WRITE);
+    }
+
+    /// Returns whether such a cluster has ever accepted a write.
+    boolean emptyClusterHasWrites() {
+        return emptyClusterHasWrites;
     }
 
     @Override

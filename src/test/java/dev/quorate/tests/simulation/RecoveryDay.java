@@ -33,6 +33,7 @@ import java.util.regex.Pattern;
 final class RecoveryDay {
     private static final Pattern NO_LOSS = Pattern.compile("(?m)^Data loss +none:");
     private static final Pattern RESULT = Pattern.compile("Restored revision");
+    private static final String AMBIGUOUS = "cannot tell which source has the data to keep";
     private static final int ATTEMPTS_MAX = 4;
 
     /// A recovery has stopped the old members and chosen its source within this many steps.
@@ -125,6 +126,9 @@ final class RecoveryDay {
         }
         if (gaveUpHosts && last.exitCode() == 0) {
             acceptSavedWrites();
+        }
+        if (last.err().contains(AMBIGUOUS) || needsTheOperatorsJudgment()) {
+            return;
         }
         takeNextBackupOfEmptyCluster();
         // This also checks that a confirmed plan has announced each lost write.
@@ -380,6 +384,18 @@ final class RecoveryDay {
         if (story.run("cluster status").out().contains("split brain")) {
             story.run("backup accept-loss").expect(0);
         }
+    }
+
+    /// Returns whether the operator must say which of two clusters has the data to keep, which the
+    /// model's operator cannot. Quorate asks for that if it finds both. On nodes, it also cannot
+    /// tell that a quorum has started empty beside a survivor; see the disaster recovery guide.
+    private boolean needsTheOperatorsJudgment() throws IOException, InterruptedException {
+        if (!deployment.application.emptyClusterHasWrites()) {
+            return false;
+        }
+        String answer = story.run("dr recover-quorum --dry-run").err();
+        boolean besideSurvivor = !deployment.hasPods() && lostLogs.size() < members.size();
+        return answer.contains(AMBIGUOUS) || (besideSurvivor && answer.contains("has quorum"));
     }
 
     /// Members that have all started empty soon pass the revision of these small backups. Only the

@@ -84,6 +84,13 @@ class RecoverySimulationTest {
         assertThat(failureOf(50_018, Kind.PODS)).isEmpty();
     }
 
+    /// With these seeds, all members bootstrap again, and pass the revision of the last backup.
+    @Test
+    void emptyClusterIsNotPreferredToTheBackups() {
+        assertThat(failureOf(70_921, Kind.NODES)).isEmpty();
+        assertThat(failureOf(70_102, Kind.PODS)).isEmpty();
+    }
+
     /// Returns the first line of the failure, and saves its transcript.
     private static Optional<String> failureOf(long seed, Kind kind) {
         try (Deployment deployment = kind.deploy(seed)) {

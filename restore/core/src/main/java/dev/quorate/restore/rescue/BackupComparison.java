@@ -1,6 +1,7 @@
 package dev.quorate.restore.rescue;
 
 import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.snapshot.SnapshotFile;
@@ -27,10 +28,7 @@ public record BackupComparison(Path file, LineageId lineage, long committed) {
                 var manifest = backup.manifest();
                 if (manifest.lineage().equals(lineage)
                         && manifest.revision() > committed
-                        && manifest.revision() <= last
-                        && rescued.hashKv(manifest.revision(), manifest.compactRevision())
-                                instanceof HashKv.Hash hash
-                        && !hash.matches((int) manifest.hashKv())) {
+                        && contradicts(rescued, manifest)) {
                     return true;
                 }
             }
@@ -53,5 +51,22 @@ public record BackupComparison(Path file, LineageId lineage, long committed) {
             }
             return false;
         }
+    }
+
+    /// Returns whether the file has other data at a backup's revision. That needs no identity. The
+    /// answer is false if the file lacks that revision, or has compacted it.
+    public static boolean contradicts(Path file, Manifest backup)
+            throws IOException, InterruptedException {
+        try (var rescued = SnapshotFile.open(file)) {
+            return contradicts(rescued, backup);
+        }
+    }
+
+    private static boolean contradicts(SnapshotFile rescued, Manifest backup)
+            throws IOException, InterruptedException {
+        return backup.revision() <= rescued.revision()
+                && rescued.hashKv(backup.revision(), backup.compactRevision())
+                        instanceof HashKv.Hash hash
+                && !hash.matches((int) backup.hashKv());
     }
 }

@@ -46,7 +46,10 @@ final class InPlaceErrors {
     /// Explains a failure of any other phase, and keeps the advice that shows its cause.
     static OperatorException unfinished(OperatorException failed, ClusterRecord record) {
         if (record.state() != State.RESTORING) {
-            return failed.withUnchanged("The restore has finished.");
+            // The same command would replace the data again, and a second undo undoes the first.
+            Remedy diagnosis = failed.remedy().without(step -> !showsTheCause(step));
+            return failed.withUnchanged("The restore has finished.")
+                    .withRemedy(diagnosis.then(Subcommand.CLUSTER_STATUS.on(record.name())));
         }
         // The restore cannot be resumed until the members accept Quorate.
         boolean rejected =

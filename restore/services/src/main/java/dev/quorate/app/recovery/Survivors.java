@@ -11,6 +11,7 @@ import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.recovery.RecoverySource.Point;
+import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.format.LineageId;
@@ -292,10 +293,13 @@ final class Survivors implements Closeable {
                     related.contains(directory)
                             ? directory.log().lastAgreedWith(ranked.getFirst().log())
                             : Long.MAX_VALUE;
-            sources.add(
-                    checked(
-                            rescue(copy.member(), copy.host(), List.of(directory), last, lineage),
-                            directory));
+            RecoverySource source =
+                    rescue(copy.member(), copy.host(), List.of(directory), last, lineage);
+            if (sources.isEmpty() && hasReplacedTheBackedUpCluster(source)) {
+                bootstraps.set(0, new Bootstrap(related, /* startedEmpty= */ true));
+                majority = false;
+            }
+            sources.add(checked(source, directory));
         }
         latestLogApplied = !related.isEmpty() && isExact(sources.getFirst());
         if (!related.isEmpty() && !latestLogApplied) {
@@ -321,6 +325,33 @@ final class Survivors implements Closeable {
         }
         sources.addAll(unusable);
         return sources;
+    }
+
+    /// Returns whether the only candidate for the original cluster has bootstrapped again. If all
+    /// members have lost their data, no log shows that, but the last backup does.
+    ///
+    /// @param best the data of its most recent log
+    private boolean hasReplacedTheBackedUpCluster(RecoverySource best)
+            throws IOException, InterruptedException {
+        List<Bootstrap> candidates =
+                bootstraps.stream().filter(each -> !each.startedEmpty()).toList();
+        if (candidates.size() != 1
+                || !candidates.getFirst().equals(bootstraps.getFirst())
+                || !candidates.getFirst().members().getFirst().log().fromStart()
+                || !(best.point().map(Point::target).orElse(null)
+                        instanceof RestoreTarget.File(Path file))) {
+            return false;
+        }
+        return RecoverySourceSelector.attempt(
+                () -> {
+                    try (var scope = openBackups()) {
+                        Optional<Backup> last = scope.catalog().latest(scope.requireTrust());
+                        return last.isPresent()
+                                && BackupComparison.contradicts(file, last.get().manifest());
+                    }
+                },
+                // The plan reports an unreadable store, and must work without it.
+                _ -> false);
     }
 
     /// Returns whether a majority of the members have a complete log among the copies. The log of a
