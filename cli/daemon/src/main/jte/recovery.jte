@@ -93,7 +93,7 @@
         <p><span class="muted">${TimeRange.second(drill.at())}</span> @template.state(Mark.of(drill), drill.problem().isEmpty() ? "passed" : "failed:") ${Text.printable(drill.problem().map(dev.quorate.Problem::text).orElse("in " + Text.duration(drill.seconds()) + ", revision " + drill.revision()))}</p>
       @else
         <p class="muted">No drill has run. A drill restores a backup into a scratch cluster and measures the time.</p>
-        @template.command(Subcommand.DR_DRILL.on(entry.name()))
+        @template.command(Subcommand.DR_DRILL.on(entry.name()).withAll(entry.status().map(status -> status.backup().key().option()).orElse(java.util.List.of())))
       @endfor
     </section>
   </div>

@@ -9,7 +9,7 @@ import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// Completes a [Remedy], so that its commands run as printed.
@@ -18,14 +18,17 @@ import java.util.stream.Stream;
 /// recovery kit, spells out the running command, and removes repeats. A remedy can be rendered
 /// again by a caller that knows more.
 ///
-/// @param encrypted whether the backups of the named cluster are encrypted
+/// @param keys the key for the backups of the named cluster
 /// @param running the command whose output has the remedy; empty in the daemon
 public record RemedyRenderer(
-        Place place, Predicate<String> encrypted, Access access, Optional<RunningCommand> running) {
+        Place place,
+        Function<String, BackupKey> keys,
+        Access access,
+        Optional<RunningCommand> running) {
     /// Stands for the recovery kit wherever a command is stored, because its path must not be.
     public static final List<String> UNKNOWN_KIT = List.of("--recovery-kit", "FILE");
 
-    private static final List<String> UNKNOWN_IDENTITY = List.of("--identity", "FILE");
+    static final List<String> UNKNOWN_IDENTITY = List.of("--identity", "FILE");
 
     /// The options with which the running command has opened the backups. Each list has names and
     /// values.
@@ -73,11 +76,16 @@ public record RemedyRenderer(
 
     /// Returns a renderer that knows only where Quorate is running.
     public static RemedyRenderer at(Place place) {
-        return new RemedyRenderer(place, _ -> false, Access.NONE, Optional.empty());
+        return new RemedyRenderer(place, _ -> BackupKey.UNENCRYPTED, Access.NONE, Optional.empty());
     }
 
+    /// Asks for an identity if the backups are encrypted. A later renderer may know better.
     public RemedyRenderer encrypted(boolean backupsEncrypted) {
-        return new RemedyRenderer(place, _ -> backupsEncrypted, access, running);
+        return withKey(backupsEncrypted ? BackupKey.IDENTITY : BackupKey.UNENCRYPTED);
+    }
+
+    public RemedyRenderer withKey(BackupKey key) {
+        return new RemedyRenderer(place, _ -> key, access, running);
     }
 
     public Remedy render(Remedy remedy) {
@@ -142,7 +150,7 @@ public record RemedyRenderer(
             arguments.addAll(firstOption(arguments), store);
         }
         if (use == StoreUse.DECRYPTS) {
-            addIdentity(arguments, step.cluster().orElseThrow());
+            addKey(arguments, step);
         }
         // The store in the spec is checked with the cluster's own key.
         if (use != StoreUse.WRITES
@@ -178,15 +186,25 @@ public record RemedyRenderer(
                 .orElse(StoreUse.NONE);
     }
 
-    private void addIdentity(List<String> arguments, String cluster) {
-        if (!arguments.contains("--identity")
-                && (!access.identities().isEmpty() || encrypted.test(cluster))) {
-            arguments.addAll(UNKNOWN_IDENTITY);
+    /// Adds the given identities or the missing key, in place of a placeholder if there is one.
+    private void addKey(List<String> arguments, RemedyStep step) {
+        List<String> option = access.identities();
+        if (option.isEmpty()) {
+            BackupKey key = keys.apply(step.cluster().orElseThrow());
+            if (key == BackupKey.UNENCRYPTED) {
+                return;
+            }
+            // The control plane files are encrypted for the escrow, whose identity is never saved.
+            boolean needsEscrow =
+                    key == BackupKey.SAVED && step.runs(Subcommand.BACKUP_EXPORT_FILES);
+            option = needsEscrow ? UNKNOWN_IDENTITY : key.option();
         }
         int placeholder = Collections.indexOfSubList(arguments, UNKNOWN_IDENTITY);
-        if (placeholder >= 0 && !access.identities().isEmpty()) {
+        if (placeholder >= 0) {
             arguments.subList(placeholder, placeholder + UNKNOWN_IDENTITY.size()).clear();
-            arguments.addAll(placeholder, access.identities());
+            arguments.addAll(placeholder, option);
+        } else if (!arguments.contains("--identity") && !KitAdvice.namesKit(step)) {
+            arguments.addAll(option);
         }
     }
 

@@ -6,6 +6,8 @@ import dev.quorate.RemedyRenderer.Access;
 import dev.quorate.RemedyStep.Place;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.util.List;
 import java.util.Optional;
@@ -15,7 +17,7 @@ class RemedyRendererTest {
     private static final RemedyRenderer GIVEN =
             new RemedyRenderer(
                     Place.SERVER_WITHOUT_UNIT,
-                    _ -> false,
+                    _ -> BackupKey.UNENCRYPTED,
                     new Access(
                             List.of("--store", "s3://b"),
                             List.of("--store-time", "T"),
@@ -61,6 +63,32 @@ class RemedyRendererTest {
 
         assertThat(stored.text()).endsWith("--identity FILE");
         assertThat(GIVEN.render(stored.then(drill))).isEqualTo(GIVEN.render(drill));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "SAVED, quorate dr drill -c c",
+        "KIT, quorate dr drill -c c --recovery-kit FILE",
+        "IDENTITY, quorate dr drill -c c --identity FILE"
+    })
+    void asksOnlyForAKeyThatIsMissing(BackupKey key, String expected) {
+        RemedyRenderer here = RemedyRenderer.at(Place.SERVER_WITH_UNIT).withKey(key);
+        Remedy drill = Subcommand.DR_DRILL.on("c");
+        Remedy stored = RemedyRenderer.at(Place.SERVER_WITHOUT_UNIT).encrypted(true).render(drill);
+
+        assertThat(here.render(drill).text()).isEqualTo(expected);
+        assertThat(here.render(stored).text()).isEqualTo(expected);
+        assertThat(here.render(here.render(drill)).text()).isEqualTo(expected);
+    }
+
+    @Test
+    void savedIdentityReplacesNeitherTheEscrowsNorAKitThatIsToBeTested() {
+        RemedyRenderer here = RemedyRenderer.at(Place.SERVER_WITH_UNIT).withKey(BackupKey.SAVED);
+        Remedy testKit = Subcommand.DR_DRILL.on("c").withAll(RemedyRenderer.UNKNOWN_KIT);
+
+        assertThat(here.render(Subcommand.BACKUP_EXPORT_FILES.on("c")).text())
+                .endsWith("--identity FILE");
+        assertThat(here.render(testKit)).isEqualTo(testKit);
     }
 
     @Test

@@ -55,7 +55,7 @@ final class Deployment implements Site, AutoCloseable {
     /// Stands for [#root] in expected output, and has its length.
     static final String SHOWN_ROOT = "/var/lib/quorate";
 
-    private static final String POD_KEY = "signing-key.pem";
+    static final String POD_KEY = "signing-key.pem";
     private static final String ESCROWED_STATE = "escrowed";
 
     /// Restores check for several hundred MiB, although the model's files are tiny.

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.kit.KitRecord;
 import dev.quorate.app.kit.RecoveryKit;
+import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.support.CommandRun;
@@ -81,6 +82,46 @@ class KitReadingScenariosTest {
             run(story, "dr recover-quorum", kit).expect(0);
             story.expect("healthy");
             assertNotStored(story, kit);
+        });
+    }
+
+    @Test
+    void commandsUseTheSavedIdentityAndAskForNoKey() throws IOException {
+        Story.play(story -> {
+            Path kit = issue(story);
+            List<String> export =
+                    List.of(
+                            "restore",
+                            "run",
+                            "-c",
+                            "prod",
+                            "--latest",
+                            "--to-file",
+                            story.deployment.root.resolve("latest.db").toString());
+            assertThat(story.day.run(export).err())
+                    .contains("without an identity", "--recovery-kit FILE");
+
+            story.deployment.manager.runInProcess(
+                    (_, services) -> services.daemonIdentities().save(RecoveryKit.read(kit)));
+            story.day.run(export).expect(0);
+
+            story.deployment.serving().forEach(story.deployment::lose);
+            assertThat(story.run("cluster status").err())
+                    .contains("quorate dr recover-quorum -c prod")
+                    .doesNotContain("--recovery-kit", "--identity");
+            story.day.run(List.of("dr", "recover-quorum", "-c", "prod")).expect(0);
+        });
+    }
+
+    @Test
+    void savedIdentityOfAnotherClusterIsNotUsed() throws IOException {
+        Story.play(story -> {
+            Path saved = Files.createDirectory(story.deployment.home().resolve("identities"));
+            Files.writeString(saved.resolve("other.txt"), AgeIdentities.generate());
+
+            story.run("backup verify --all").expect(0);
+            story.deployment.serving().forEach(story.deployment::lose);
+            assertThat(story.run("cluster status").err()).contains("--identity FILE");
         });
     }
 

@@ -9,7 +9,9 @@ import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.command.WaitNotice;
 import dev.quorate.cli.option.DiskReserveOption;
+import dev.quorate.cli.option.QuietOption;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.cli.output.QuietOutput;
 import dev.quorate.daemon.DaemonLog;
 import dev.quorate.io.DiskReserve;
 
@@ -64,7 +66,8 @@ public final class Main {
             libraries.await();
             requireDecoded(parsed, environment.variables());
             var command = parsed.asCommandLineList().getLast();
-            if (!LONG_RUNNING.contains(command.getCommandSpec().qualifiedName())) {
+            if (!LONG_RUNNING.contains(command.getCommandSpec().qualifiedName())
+                    && !isQuiet(command)) {
                 notice.start(command.getErr(), environment.terminal());
             }
             return execute(parsed);
@@ -131,6 +134,10 @@ public final class Main {
     /// Wraps an `Error`, because picocli passes only exceptions to the error handler.
     private static int execute(ParseResult parsed) {
         try {
+            CommandLine command = parsed.asCommandLineList().getLast();
+            if (isQuiet(command)) {
+                return QuietOutput.run(command, () -> runAndFinish(parsed));
+            }
             return runAndFinish(parsed);
         } catch (Error e) {
             throw new ExecutionException(
@@ -140,12 +147,17 @@ public final class Main {
         }
     }
 
+    private static boolean isQuiet(CommandLine command) {
+        return command.getParseResult().hasMatchedOption(QuietOption.NAME)
+                && !command.isUsageHelpRequested();
+    }
+
     private static int runAndFinish(ParseResult parsed) {
         if (!(parsed.asCommandLineList().getLast().getCommand() instanceof BaseCommand command)) {
             return runWithReserve(parsed);
         }
         try {
-            readKit(parsed, command);
+            supplyKeys(parsed, command);
             int code = runWithReserve(parsed);
             return code == ExitCode.DONE && command.unverified() ? ExitCode.WARNINGS : code;
         } finally {
@@ -153,13 +165,13 @@ public final class Main {
         }
     }
 
-    private static void readKit(ParseResult parsed, BaseCommand command) {
+    private static void supplyKeys(ParseResult parsed, BaseCommand command) {
         CommandLine line = parsed.asCommandLineList().getLast();
         if (line.isUsageHelpRequested()) {
             return;
         }
         try {
-            command.readKit();
+            command.supplyKeys();
         } catch (IOException | UncheckedIOException | OperatorException failed) {
             throw new ExecutionException(line, failed.toString(), failed);
         }

@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import dev.quorate.tests.local.installation.Guide;
 import dev.quorate.tests.local.installation.PageReader;
 import dev.quorate.tests.support.CommandRun;
+import dev.quorate.tests.support.MinioServer;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.hosts.EtcdStatefulSet;
 import dev.quorate.tests.support.hosts.EtcdStatefulSet.Option;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -156,6 +158,35 @@ class HelmInstallIT {
                         .formatted(namespace),
                 "HEALTHY");
         shell.succeed("rm prod.kit key.pem");
+    }
+
+    @Test
+    void cronJobOfTheGuideContinuesItsBackups() throws Exception {
+        var etcd = kubernetes.etcd("cron");
+        String store = "s3://etcd-backups/" + etcd.namespace();
+        Guide guide =
+                Guide.read("docs/guide/schedules.md")
+                        .section("As a Kubernetes CronJob")
+                        .with("kubectl create", "kubectl -n %s create".formatted(etcd.namespace()))
+                        .with("key.pem\nkubectl", "cron.pem\nkubectl")
+                        .with("--from-file=key.pem", "--from-file=key.pem=cron.pem")
+                        .with("=ACCESS_KEY", "=" + MinioServer.ROOT.accessKeyId())
+                        .with("=SECRET_KEY", "=" + MinioServer.ROOT.secretAccessKey())
+                        .with("image: IMAGE", "image: " + kubernetes.image())
+                        .with(
+                                "store: s3://etcd-backups",
+                                "store: %s\n        s3: {endpoint: '%s', pathStyle: true}"
+                                        .formatted(store, kubernetes.minio().endpoint()));
+        workstation().succeed(guide.scripts().getFirst());
+        etcd.kubectl("apply -f " + Files.writeString(directory.resolve("cron.yaml"), guide.yaml()));
+
+        for (String job : List.of("first", "second")) {
+            etcd.kubectl("create job %s --from cronjob/quorate".formatted(job));
+            etcd.kubectl("wait --for condition=complete --timeout 3m job/" + job);
+            assertThat(etcd.kubectl("logs job/" + job))
+                    .contains("prod: snapshot: backup")
+                    .doesNotContain("warning: prod");
+        }
     }
 
     @Test

@@ -28,7 +28,7 @@ import java.util.Base64;
 class AnsibleRoleIT {
     private static final String SECRET = MinioServer.ROOT.secretAccessKey();
     private static final String DAEMON = "systemctl show quorate -P InvocationID";
-    private static final String QUORATE = "set -a; . /etc/quorate/store.env; quorate ";
+    private static final String QUORATE = "quorate ";
     private static final String WAITING_KIT = "/var/lib/quorate-new-kit-prod/prod.kit";
 
     @TempDir private Path directory;

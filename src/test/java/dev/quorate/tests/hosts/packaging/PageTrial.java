@@ -13,19 +13,22 @@ import dev.quorate.tests.support.hosts.DebianPackage;
 import dev.quorate.tests.support.hosts.TestHost;
 import dev.quorate.tests.support.hosts.TestHosts;
 
+import org.awaitility.Awaitility;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /// A page of `docs/start` with a store and a webhook, and the steps that these pages share.
 final class PageTrial implements AutoCloseable {
-    private static final String DELETIONS =
-            "quorate backup log -c prod --deleted /app/ --recovery-kit prod.kit";
+    private static final String DELETIONS = "quorate backup log -c prod --deleted /app/";
     static final String GREETING = "quorate etcdctl -c prod -- get /app/greeting";
 
     private final List<String> notifications = new CopyOnWriteArrayList<>();
@@ -143,14 +146,32 @@ final class PageTrial implements AutoCloseable {
     void restoreDeletedKeys(PageReader reader) {
         Guide filled = page.with("REVISION --in", revision(reader) + " --in");
         reader.run("quorate etcdctl -c prod -- del /app/greeting");
-        reader.await(DELETIONS, "/app/greeting");
+        reader.followAdvice(
+                reader.await(DELETIONS, "quorate restore keys"), "quorate restore keys");
+        assertThat(reader.run(GREETING)).contains("hello");
 
+        reader.run("quorate etcdctl -c prod -- del /app/greeting");
         reader.follow(filled, "Keys were deleted");
         assertThat(reader.run(GREETING)).contains("hello");
 
         reader.run("quorate etcdctl -c prod -- put /app/greeting wrong");
         reader.follow(filled, "Roll back the whole cluster");
         assertThat(reader.run(GREETING)).contains("hello");
+    }
+
+    /// Waits for a notification that suggests a command, and returns its text with real line
+    /// breaks.
+    String awaitNotification(String command) {
+        return Awaitility.await()
+                .atMost(Duration.ofMinutes(4))
+                .until(
+                        () ->
+                                notifications.stream()
+                                        .filter(body -> body.contains(command))
+                                        .findFirst(),
+                        Optional::isPresent)
+                .orElseThrow()
+                .replaceAll("\\\\n|\"", "\n");
     }
 
     static String revision(PageReader reader) {

@@ -44,7 +44,7 @@ class StartPagesIT {
             trial.upload(manager, spec.yaml(), "/root/prod.yaml");
             trial.prepareForProduction(reader);
 
-            trial.upload(manager, trial.kit(), "/root/prod.kit");
+            reader = reader.inNewShell();
             trial.restoreDeletedKeys(reader);
             recoverAsInTheReadme(reader, page, hosts);
 
@@ -75,9 +75,7 @@ class StartPagesIT {
                 Guide.read("README.md").script("A disaster and its recovery").lines().toList();
         assertThat(commands).hasSize(3).contains(page.script("Quorum or all data is lost"));
         reader.run("quorate etcdctl -c prod -- put /orders/1042 paid");
-        reader.await(
-                "quorate backup log -c prod --prefix /orders/ --recovery-kit prod.kit",
-                "/orders/1042");
+        reader.await("quorate backup log -c prod --prefix /orders/", "/orders/1042");
 
         hosts.all().subList(0, 3).parallelStream()
                 .forEach(server ->
@@ -105,19 +103,39 @@ class StartPagesIT {
             reader.follow(page, "Add the other nodes");
             trial.prepareForProduction(reader);
 
-            trial.upload(node, trial.kit(), "/root/prod.kit");
-            trial.restoreDeletedKeys(reader);
-            etcd.wipe(hosts.host(2));
-            etcd.wipe(hosts.host(3));
-            reader.follow(page, "Quorum or all data is lost");
-            assertThat(reader.run(PageTrial.GREETING)).contains("hello");
+            followAdviceWithoutKitOrCredentials(trial, reader.inNewShell(), etcd);
 
+            trial.upload(node, trial.kit(), "/root/prod.kit");
             node.succeed("systemctl disable --now quorate; rm -r /var/lib/quorate");
             etcd.wipe(node);
             reader.follow(page, "The node with Quorate is lost");
             reader.follow(page.with("MEMBER -c", "h1 -c"), "A member has failed");
             reader.await(STATUS, "3/3 healthy");
         }
+    }
+
+    /// Runs what commands and notifications suggest for the common faults, as they print it.
+    private static void followAdviceWithoutKitOrCredentials(
+            PageTrial trial, PageReader operator, SystemdEtcd etcd) {
+        TestHosts hosts = etcd.hosts();
+        trial.restoreDeletedKeys(operator);
+        operator.followAdvice(
+                operator.await("quorate doctor -c prod", "quorate dr drill"), "quorate dr drill");
+
+        etcd.wipe(hosts.host(2));
+        operator.followAdvice(
+                operator.await(STATUS, "quorate member replace"), "quorate member replace");
+
+        etcd.wipe(hosts.host(2));
+        etcd.wipe(hosts.host(3));
+        String alert = trial.awaitNotification("QuorumLost");
+        String status =
+                operator.await(
+                        alert.replaceFirst("(?s).*?Run: ([^\n#]*).*", "$1"),
+                        "quorate dr recover-quorum");
+        assertThat(status).contains(trial.page().script("Quorum or all data is lost"));
+        operator.followAdvice(status, "quorate dr recover-quorum");
+        assertThat(operator.run(PageTrial.GREETING)).contains("hello");
     }
 
     /// The cluster has one node. The commands for several are those that [#systemd] runs.
@@ -144,12 +162,13 @@ class StartPagesIT {
             trial.protect(reader, node, node, trial.withoutState(node));
             trial.prepareForProduction(reader);
 
-            trial.upload(node, trial.kit(), "/root/prod.kit");
+            PageReader operator = reader.inNewShell();
+
             kubernetes.kubectl(node, "delete", "namespace", "shop");
-            reader.await("quorate kube deleted -c prod --recovery-kit prod.kit", "namespace shop");
-            reader.follow(page, "A namespace was deleted");
+            operator.await("quorate kube deleted -c prod", "namespace shop");
+            operator.follow(page, "A namespace was deleted");
             kubernetes.kubectl(node, "get", "secret", "db", "-n", "shop");
-            reader.follow(
+            operator.follow(
                     page.with("REVISION --in", PageTrial.revision(reader) + " --in"),
                     "Roll back the whole cluster");
 

@@ -42,7 +42,7 @@ public abstract class Manager {
     public CommandRun run(List<String> command) throws IOException, InterruptedException {
         if (command.getFirst().equals("mv")) {
             Files.move(Path.of(command.get(command.size() - 2)), Path.of(command.getLast()));
-        } else if (command.getFirst().equals("daemon")) {
+        } else if (command.getFirst().equals("daemon") && !command.contains("--once")) {
             startDaemon();
         } else {
             return logged(execute(command));

@@ -10,6 +10,7 @@ import org.awaitility.Awaitility;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// Types the commands of a [Guide] about the clusters `prod` and `new` on a terminal, and confirms
@@ -27,6 +28,18 @@ public final class PageReader {
     /// Returns a reader in root's home directory.
     public static PageReader on(TestHost host) {
         return new PageReader(command -> host.run("cd; " + command));
+    }
+
+    /// Returns a reader who has just logged in, and has exported nothing.
+    public PageReader inNewShell() {
+        return new PageReader(shell);
+    }
+
+    /// Runs the first command in an output that begins with a text, exactly as it is printed.
+    public String followAdvice(String output, String start) {
+        Matcher advice = Pattern.compile(Pattern.quote(start) + ".*").matcher(output);
+        assertThat(advice.find()).as("%s in:%n%s", start, output).isTrue();
+        return run(advice.group().replaceFirst("  #.*", "").strip());
     }
 
     /// Runs the commands of a section, and returns their output.
@@ -56,14 +69,15 @@ public final class PageReader {
         return output.toString();
     }
 
-    /// Repeats a command until its output has a text, whatever its exit code.
-    public void await(String command, String text) {
-        Awaitility.await()
+    /// Repeats a command until its output has a text, whatever its exit code, and returns that
+    /// output.
+    public String await(String command, String text) {
+        return Awaitility.await()
                 .atMost(Duration.ofMinutes(4))
                 .pollInSameThread()
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofSeconds(3))
-                .untilAsserted(() -> assertThat(confirm(command).out()).contains(text));
+                .until(() -> confirm(command).out(), output -> output.contains(text));
     }
 
     private CommandRun confirm(String command) {

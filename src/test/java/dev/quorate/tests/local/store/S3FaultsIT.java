@@ -102,6 +102,7 @@ class S3FaultsIT {
                         attempt,
                         call,
                         abandonedAfter,
+                        Optional.empty(),
                         Optional.empty());
         return Stores.open(new S3Address("backups", "place-" + testNumber, options), settings);
     }

@@ -54,6 +54,7 @@ class S3StoreIT implements StoreContract {
                 Duration.ofSeconds(30),
                 Duration.ofMinutes(1),
                 Duration.ofHours(24),
+                Optional.empty(),
                 Optional.empty());
     }
 

@@ -64,6 +64,7 @@ class SeaweedStoreIT implements StoreContract {
                 Duration.ofSeconds(30),
                 Duration.ofMinutes(1),
                 Duration.ofHours(24),
+                Optional.empty(),
                 Optional.empty());
     }
 

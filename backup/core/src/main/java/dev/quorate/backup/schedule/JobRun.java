@@ -30,4 +30,12 @@ public record JobRun(
     public static final String WARNING = "warning";
     public static final String FAILED = "failed";
     public static final String DEFERRED = "deferred";
+
+    /// Precedes each warning in the message of a run that has succeeded nevertheless.
+    public static final String WARNING_PREFIX = "; warning: ";
+
+    /// Returns whether the run has found a problem, even if it has succeeded.
+    public boolean hasWarnings() {
+        return result.equals(WARNING) || message.contains(WARNING_PREFIX);
+    }
 }

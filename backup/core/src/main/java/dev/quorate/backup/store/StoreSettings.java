@@ -1,6 +1,8 @@
 package dev.quorate.backup.store;
 
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 
 /// The credentials, timeouts and memory limits of a store.
@@ -18,6 +20,7 @@ import java.util.Optional;
 /// @param abandonedAfter the age at which a partial write counts as abandoned and is deleted; must
 ///   be much longer than any active upload
 /// @param specOf the cluster whose spec holds the store's address; empty if flags gave the address
+/// @param saved the daemon's variables, for a process that has no credentials of its own
 public record StoreSettings(
         Optional<S3Keys> keys,
         int partBytes,
@@ -26,7 +29,17 @@ public record StoreSettings(
         Duration attemptTimeout,
         Duration callTimeout,
         Duration abandonedAfter,
-        Optional<String> specOf) {
+        Optional<String> specOf,
+        Optional<SavedVariables> saved) {
+    /// The variables that `daemon install` has saved. A store must not pass them to a child
+    /// process.
+    public record SavedVariables(Path file, Map<String, String> values) {
+        @Override
+        public String toString() {
+            return "SavedVariables[%s]".formatted(file);
+        }
+    }
+
     public static final int PART_BYTES_MIN = 5 << 20;
 
     public static final StoreSettings DEFAULT =
@@ -38,6 +51,7 @@ public record StoreSettings(
                     Duration.ofSeconds(30),
                     Duration.ofMinutes(5),
                     Duration.ofHours(24),
+                    Optional.empty(),
                     Optional.empty());
 
     public StoreSettings {
@@ -55,7 +69,8 @@ public record StoreSettings(
                 attemptTimeout,
                 callTimeout,
                 abandonedAfter,
-                specOf);
+                specOf,
+                saved);
     }
 
     /// Returns a copy whose errors refer to the spec of this cluster instead of flags.
@@ -68,12 +83,34 @@ public record StoreSettings(
                 attemptTimeout,
                 callTimeout,
                 abandonedAfter,
-                Optional.of(cluster));
+                Optional.of(cluster),
+                saved);
     }
 
     /// Returns a copy that makes up to `tries` attempts per call within `timeout`.
     public StoreSettings withRetries(int tries, Duration timeout) {
         return new StoreSettings(
-                keys, partBytes, partsInFlight, tries, timeout, timeout, abandonedAfter, specOf);
+                keys,
+                partBytes,
+                partsInFlight,
+                tries,
+                timeout,
+                timeout,
+                abandonedAfter,
+                specOf,
+                saved);
+    }
+
+    public StoreSettings withSaved(SavedVariables variables) {
+        return new StoreSettings(
+                keys,
+                partBytes,
+                partsInFlight,
+                attempts,
+                attemptTimeout,
+                callTimeout,
+                abandonedAfter,
+                specOf,
+                Optional.of(variables));
     }
 }

@@ -1,14 +1,18 @@
 package dev.quorate.cli.admin;
 
 import dev.quorate.MonotonicClock;
+import dev.quorate.Text;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Errors;
+import dev.quorate.app.ProgressListener;
 import dev.quorate.app.adoption.RegistrationService;
+import dev.quorate.app.automation.SingleRun;
 import dev.quorate.app.jobs.DaemonIdentities;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.notify.DaemonOptions;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.option.QuietOption;
 import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.daemon.Daemon;
@@ -30,6 +34,7 @@ import picocli.CommandLine.ParameterException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -54,6 +59,7 @@ import java.util.Optional;
         },
         footer = {
             "  quorate daemon run",
+            "  quorate daemon run --once --quiet",
             "  quorate daemon run --listen 192.0.2.10:7380 --log-format json",
             "  quorate daemon run --listen 0.0.0.0:7380 --tls-cert server.crt --tls-key server.key",
             "  quorate daemon run --spec prod.yaml --signing-key key.pem"
@@ -77,6 +83,14 @@ public final class DaemonRunCommand extends BaseCommand {
             description = "With --spec, the key from `certs signing-key` that signs the backups.")
     private @Nullable Path signingKey;
 
+    @Option(
+            names = "--once",
+            description =
+                    "Take a snapshot, run the verification and the retention if they are due, and"
+                            + " exit. For cron.")
+    private boolean once;
+
+    @Mixin private QuietOption quiet;
     @Mixin private ServerOptions server;
     @Mixin YesOption yes;
 
@@ -84,6 +98,12 @@ public final class DaemonRunCommand extends BaseCommand {
     public Integer call() throws IOException, InterruptedException {
         if (specs.isEmpty() != (signingKey == null)) {
             throw usageError("--spec and --signing-key must be used together");
+        }
+        if (once) {
+            return runOnce();
+        }
+        if (quiet.quiet) {
+            throw usageError("--quiet needs --once");
         }
         var options = server.or(DaemonConfig.read(clusters().stateRoot()));
         var json = options.logFormat().equals(Optional.of("json"));
@@ -110,26 +130,71 @@ public final class DaemonRunCommand extends BaseCommand {
                 .and(givenKit().map(DaemonIdentities::of).orElse(AgeIdentities.NONE));
     }
 
+    private void register(ProgressListener progress) throws IOException, InterruptedException {
+        if (signingKey == null) {
+            return;
+        }
+        for (var cluster :
+                services()
+                        .registration()
+                        .register(
+                                specs,
+                                signingKey,
+                                RegistrationService.Purpose.MANAGE,
+                                false,
+                                caller(),
+                                progress)) {
+            progress.note(
+                    "registered cluster \"%s\" with backups in %s and the signing key %s"
+                            .formatted(cluster.name(), cluster.store(), cluster.signer()));
+        }
+    }
+
+    /// Returns the exit code of the first failure, or else that of a warning.
+    private int runOnce() throws IOException, InterruptedException {
+        for (String option : List.of("--listen", "--tls-cert", "--tls-key", "--log-format")) {
+            if (spec.commandLine().getParseResult().hasMatchedOption(option)) {
+                throw usageError(option + " cannot be used with --once");
+            }
+        }
+        register(terminal());
+        SingleRun single = services().singleRun(terminal());
+        var results = new ArrayList<SingleRun.Result>();
+        try (var _ =
+                terminal()
+                        .interruptible(
+                                "Completed backups are kept. The next run continues the jobs that"
+                                        + " are due.")) {
+            for (String cluster : single.clusters()) {
+                results.add(single.run(cluster, caller(), terminal()));
+                print(results.getLast());
+            }
+        }
+        boolean warned = results.stream().anyMatch(result -> !result.warnings().isEmpty());
+        return results.stream()
+                .flatMap(result -> result.failure().stream())
+                .map(failure -> failure.failure().exitCode())
+                .findFirst()
+                .orElse(warned ? ExitCode.WARNINGS : ExitCode.DONE);
+    }
+
+    private void print(SingleRun.Result result) {
+        String prefix = result.cluster() + ": ";
+        result.done().forEach(line -> terminal().data(prefix + line));
+        for (SingleRun.Finding finding : result.warnings()) {
+            terminal().warning(prefix + Text.printable(finding.text()));
+            terminal().next(finding.remedy());
+        }
+        result.failure()
+                .ifPresent(failure ->
+                        terminal().error(failure.withProblem(prefix + failure.problem())));
+    }
+
     private int run(ServerOptions.Loaded loaded) throws IOException, InterruptedException {
         OomScore.raiseForDaemon();
         var identities = loaded.identities();
         var progress = DaemonLog.progress();
-        if (signingKey != null) {
-            for (var cluster :
-                    services()
-                            .registration()
-                            .register(
-                                    specs,
-                                    signingKey,
-                                    RegistrationService.Purpose.MANAGE,
-                                    false,
-                                    caller(),
-                                    progress)) {
-                progress.note(
-                        "registered cluster \"%s\" with backups in %s and the signing key %s"
-                                .formatted(cluster.name(), cluster.store(), cluster.signer()));
-            }
-        }
+        register(progress);
         var home = clusters().managerState();
         ClusterReconciler.Binaries binaries =
                 version -> services().ports().installer().binaries(version, progress);

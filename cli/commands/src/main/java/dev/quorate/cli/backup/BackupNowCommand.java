@@ -5,6 +5,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.cluster.IncompleteLifecycle;
+import dev.quorate.cli.option.QuietOption;
 import dev.quorate.cli.option.WaitOptions;
 import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
@@ -30,6 +31,7 @@ import java.io.IOException;
 public final class BackupNowCommand extends RepositoryCommand {
     @Mixin private WaitOptions waiting;
     @Mixin YesOption yes;
+    @Mixin QuietOption quiet;
 
     @Override
     public Integer call() throws IOException, InterruptedException {

@@ -12,6 +12,8 @@ import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.app.status.FactReader;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.wiring.Services;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -20,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
@@ -86,14 +89,25 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
                         .noneMatch(spec.commandLine().getParseResult()::hasMatchedOption);
     }
 
-    /// Reads the recovery kit, if one was given. This is called before the command runs.
-    public final void readKit() throws IOException {
+    /// Reads the recovery kit, if one was given, and offers the saved identities. This is called
+    /// before the command runs.
+    public final void supplyKeys() throws IOException {
+        KitInput.mixins(spec, IdentityOption.class)
+                .forEach(option -> option.defaultTo(this::savedIdentities));
         for (KitInput option : KitInput.mixins(spec, KitInput.class).toList()) {
             kit = option.supply(this);
         }
     }
 
-    /// Returns the recovery kit that [#readKit] has read.
+    private AgeIdentities savedIdentities() {
+        OptionSpec named = spec.findOption("--cluster");
+        String cluster = named == null ? null : named.getValue();
+        return services()
+                .daemonIdentities()
+                .savedFor(SourceClusterOption.of(spec.commandLine()).orElse(cluster));
+    }
+
+    /// Returns the recovery kit that [#supplyKeys] has read.
     protected final Optional<RecoveryKit> givenKit() {
         return kit;
     }

@@ -1,5 +1,6 @@
 package dev.quorate.cli.command;
 
+import dev.quorate.BackupKey;
 import dev.quorate.OperatorException;
 import dev.quorate.RemedyRenderer;
 import dev.quorate.RemedyRenderer.KitStatus;
@@ -126,7 +127,7 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
         var access = new RemedyRenderer.Access(store, storeTime, identities(), trust());
         return new RemedyRenderer(
                 environment.services().machine().place(),
-                this::encrypted,
+                this::backupKey,
                 access,
                 Optional.of(this));
     }
@@ -196,13 +197,19 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
         return given == null ? List.of() : KitInput.repeated(given);
     }
 
-    private boolean encrypted(String name) {
+    /// The renderer replaces an identity with the kit if the cluster has one.
+    private BackupKey backupKey(String name) {
         var services = environment.services();
         try {
-            return services.clusters().encryptsBackups(name);
+            if (!services.clusters().encryptsBackups(name)) {
+                return BackupKey.UNENCRYPTED;
+            }
+            return services.daemonIdentities().savedFor(name).any()
+                    ? BackupKey.SAVED
+                    : BackupKey.IDENTITY;
         } catch (OperatorException | IOException _) {
             // The suggested command asks for an identity if it needs one.
-            return false;
+            return BackupKey.UNENCRYPTED;
         } finally {
             services.clusters().close();
         }

@@ -169,6 +169,13 @@ public final class Terminal implements ProgressListener {
         }
     }
 
+    /// Prints an error of a command that continues after it.
+    public void error(OperatorException failure) {
+        note("error: " + Text.printable(failure.problem()));
+        note("       " + failure.unchanged());
+        next(failure.remedy());
+    }
+
     /// Returns a remedy as the lines below a status screen, in which each step has a label.
     public List<String> nextSteps(Remedy remedy) {
         return NextSteps.lines(

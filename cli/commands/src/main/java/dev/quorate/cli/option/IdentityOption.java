@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /// The option that supplies private keys for encrypted backups.
 public final class IdentityOption {
@@ -25,10 +26,12 @@ public final class IdentityOption {
             converter = FileName.class,
             description =
                     "Identity file from age-keygen that decrypts the backups (default:"
-                            + " QUORATE_IDENTITY). Repeatable.")
+                            + " QUORATE_IDENTITY, or the one that daemon install has saved)."
+                            + " Repeatable.")
     private List<Path> files = new ArrayList<>();
 
     private AgeIdentities ofKit = AgeIdentities.NONE;
+    private Supplier<AgeIdentities> saved = () -> AgeIdentities.NONE;
 
     /// Returns the provider that takes this option's default from `QUORATE_IDENTITY`.
     public static IDefaultValueProvider defaults(Map<String, String> variables) {
@@ -50,6 +53,11 @@ public final class IdentityOption {
         ofKit = identities;
     }
 
+    /// Sets the identities that apply if neither this option nor a kit gives any.
+    public void defaultTo(Supplier<AgeIdentities> identities) {
+        saved = identities;
+    }
+
     /// Returns the option as command-line arguments, if it was given. A kit has a placeholder for
     /// its path, because journals store these arguments.
     public List<String> arguments() {
@@ -62,7 +70,8 @@ public final class IdentityOption {
     }
 
     public AgeIdentities identities() throws IOException {
-        return AgeIdentities.read(files.toArray(Path[]::new)).and(ofKit);
+        AgeIdentities given = AgeIdentities.read(files.toArray(Path[]::new)).and(ofKit);
+        return given.any() ? given : saved.get();
     }
 
     /// Rejects a key before any message, suggested command or journal entry can repeat it.

@@ -1,5 +1,6 @@
 package dev.quorate.web.pages;
 
+import dev.quorate.BackupKey;
 import dev.quorate.Problem;
 import dev.quorate.Remedy;
 import dev.quorate.app.activity.ActivitySeries;
@@ -135,7 +136,8 @@ final class SampleRecords {
                                 .mapToObj(i -> member(name + "-" + (i + 1), i, i < healthy))
                                 .toList(),
                         Optional.empty(),
-                        new ClusterStatus.BackupTarget("s3://etcd-backups", false, "unknown"),
+                        new ClusterStatus.BackupTarget(
+                                "s3://etcd-backups", false, "unknown", BackupKey.UNENCRYPTED),
                         recovery,
                         new ClusterStatus.Certificates(
                                 Optional.of(Instant.parse("2026-05-20T00:00:00Z"))),

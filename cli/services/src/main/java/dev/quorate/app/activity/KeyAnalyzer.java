@@ -1,5 +1,6 @@
 package dev.quorate.app.activity;
 
+import dev.quorate.BackupKey;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.app.Errors;
@@ -71,6 +72,7 @@ final class KeyAnalyzer {
                 && newest.filter(last ->
                                 !last.id().equals(attempted) || recovery.now().isAfter(retryAt))
                         .isPresent()) {
+            BackupKey key = BackupKey.ofOperator(state.hasRecoveryKit());
             running = true;
             attempted = newest.get().id();
             retryAt = Instant.MAX;
@@ -78,7 +80,7 @@ final class KeyAnalyzer {
             Thread.ofPlatform()
                     .daemon()
                     .name("keys-" + name)
-                    .start(() -> analyze(name, newest.get()));
+                    .start(() -> analyze(name, newest.get(), key));
         }
         var notices = new ArrayList<Notice>();
         failure.ifPresent(notices::add);
@@ -107,7 +109,8 @@ final class KeyAnalyzer {
                 notices);
     }
 
-    private void analyze(String name, Newest newest) {
+    /// @param key the operator's, in case the daemon cannot read the backup
+    private void analyze(String name, Newest newest, BackupKey key) {
         Remedy show = Subcommand.BACKUP_SHOW.on(name).with(newest.id());
         downloads.acquireUninterruptibly();
         try (var scope =
@@ -124,7 +127,7 @@ final class KeyAnalyzer {
                     new Notice(
                             "Sizes and key names cannot be shown, because the backups are encrypted"
                                     + " and the daemon has no identity for them.",
-                            Optional.of(show.with("--identity", "FILE"))));
+                            Optional.of(show.withAll(key.option()))));
         } catch (IOException | InterruptedException | RuntimeException | Error e) {
             finish(
                     Optional.empty(),

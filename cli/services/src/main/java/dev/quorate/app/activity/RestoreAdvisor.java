@@ -2,6 +2,7 @@ package dev.quorate.app.activity;
 
 import static dev.quorate.app.ProgressListener.NONE;
 
+import dev.quorate.BackupKey;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
@@ -16,6 +17,7 @@ import dev.quorate.app.backup.KeyHistoryService;
 import dev.quorate.app.kube.KubeDeletionService;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreService;
+import dev.quorate.app.status.model.DaemonRecipients;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.MassDeletionDetector;
@@ -52,6 +54,7 @@ final class RestoreAdvisor {
     private final BackupScope.Writable scope;
     private final Cluster cluster;
     private final boolean encrypted;
+    private final BackupKey key;
     private final List<Command> commands = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
     private List<DeletionBurst> deletions = List.of();
@@ -69,6 +72,12 @@ final class RestoreAdvisor {
         this.kubeDeletions = kubeDeletions;
         this.cluster = scope.owner();
         this.encrypted = !cluster.recipients().isEmpty();
+        this.key =
+                DaemonRecipients.of(scope.identities())
+                        .adviceFor(
+                                cluster.recipients(),
+                                cluster.state().hasRecoveryKit(),
+                                Machine.current().place());
     }
 
     RestoreAdvice at(Instant time) throws IOException, InterruptedException {
@@ -85,7 +94,8 @@ final class RestoreAdvisor {
     /// none that fits.
     ///
     /// @throws OperatorException `failed`, if it has another cause
-    private RestoreAdvice withoutIdentity(OperatorException failed, Remedy plan) {
+    private RestoreAdvice withoutIdentity(OperatorException failed, Remedy plan)
+            throws IOException {
         if (failed.code() != ErrorCode.IDENTITY_NEEDED
                 && failed.code() != ErrorCode.WRONG_IDENTITY) {
             throw failed;
@@ -93,8 +103,8 @@ final class RestoreAdvisor {
         notes.add(
                 "The daemon has no identity for these backups, so only the command can plan this"
                         + " restore.");
-        commands.add(
-                command("Plan a restore of the whole cluster", plan.with("--identity", "FILE")));
+        List<String> missing = BackupKey.ofOperator(cluster.state().hasRecoveryKit()).option();
+        commands.add(new Command("Plan a restore of the whole cluster", plan.withAll(missing)));
         return new RestoreAdvice(Optional.empty(), Optional.empty(), deletions, commands, notes);
     }
 
@@ -367,7 +377,6 @@ final class RestoreAdvisor {
     }
 
     private Command command(String description, Remedy remedy) {
-        return new Command(
-                description, Machine.current().remedies().encrypted(encrypted).render(remedy));
+        return new Command(description, Machine.current().remedies().withKey(key).render(remedy));
     }
 }

@@ -314,11 +314,8 @@ public final class AutomationService {
             if (stateAvailable()
                     && state.record().state() == State.ACTIVE
                     && ControlPlaneBackup.enabled(directory.spec(state))) {
-                try (var cluster = open(state);
-                        var store = ClusterStore.open(stores, cluster)) {
-                    for (var problem :
-                            ControlPlaneBackup.save(
-                                    cluster, nodeFiles, store.repository(), true, clock())) {
+                try (var cluster = open(state)) {
+                    for (String problem : saveControlPlaneFiles(cluster)) {
                         LOG.atWarn().addKeyValue("cluster", state.name()).log("{}", problem);
                     }
                 }
@@ -327,6 +324,13 @@ public final class AutomationService {
             LOG.atWarn()
                     .addKeyValue("cluster", state.name())
                     .log("cannot save the control plane files: {}", e.getMessage());
+        }
+    }
+
+    /// Saves the control plane files that have changed, and returns the problems.
+    List<String> saveControlPlaneFiles(Cluster cluster) throws IOException, InterruptedException {
+        try (var store = ClusterStore.open(stores, cluster)) {
+            return ControlPlaneBackup.save(cluster, nodeFiles, store.repository(), true, clock());
         }
     }
 

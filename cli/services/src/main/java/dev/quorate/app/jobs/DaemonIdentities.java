@@ -15,10 +15,13 @@ import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.claim.SettingsGate;
+import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
+
+import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -63,6 +66,25 @@ public final class DaemonIdentities {
     /// Returns the identities of a daemon that starts without options.
     public AgeIdentities configured() throws IOException {
         return load(DaemonConfig.read(clusters.stateRoot()).options().identities());
+    }
+
+    /// Returns the [#configured] identities for a command that was given none, if they open the new
+    /// backups of a cluster that this machine manages. Others would turn a command that can do
+    /// without an identity into an error.
+    ///
+    /// @param name null for the only cluster
+    public AgeIdentities savedFor(@Nullable String name) {
+        try (Cluster cluster = clusters.open(name)) {
+            List<String> recipients = cluster.recipients();
+            if (recipients.isEmpty() || new SettingsGate(cluster.state()).onlyRestores()) {
+                return AgeIdentities.NONE;
+            }
+            AgeIdentities saved = configured();
+            return saved.opens(recipients) ? saved : AgeIdentities.NONE;
+        } catch (IOException | OperatorException _) {
+            // The command reports a missing cluster, or asks for an identity if it needs one.
+            return AgeIdentities.NONE;
+        }
     }
 
     /// Returns the identities of a kit that a daemon may have. They do not open the escrow.

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /// Derives the last run of each job from the backup store, for a cluster in a new state directory.
@@ -46,6 +47,22 @@ final class EarlierRuns {
         var drills = catalog.drills();
         records.recordEarlierRun(
                 JobType.DRILL, drills.isEmpty() ? taken.getFirst() : drills.getFirst().at());
+    }
+
+    /// For a single run, whose predecessor has taken the last backup and then run all due jobs. A
+    /// suspect backup counts too, because retention would otherwise be due at every run.
+    static void recordAtLastBackup(AdoptedCluster cluster, ClusterStore store) throws IOException {
+        var key = cluster.pki().signer().verifyingKey();
+        Optional<Instant> last =
+                store.repository().catalog().backups().stream()
+                        .filter(backup -> backup.signatureStatus().isSignedBy(key))
+                        .map(backup -> backup.manifest().takenAt())
+                        .max(Comparator.naturalOrder());
+        if (last.isPresent()) {
+            var records = new ScheduleRecords(cluster.state());
+            records.recordEarlierRun(JobType.VERIFICATION, last.get());
+            records.recordEarlierRun(JobType.RETENTION, last.get());
+        }
     }
 
     private static Stream<Instant> verifications(List<Backup> backups) {

@@ -24,6 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.Objects;
@@ -125,9 +126,31 @@ public final class Jobs {
         }
     }
 
+    /// Runs a job now; see [ScheduleRunner#runNow]. It does not wait for the lock.
+    public JobRun runNow(Cluster cluster, JobType type, String user)
+            throws IOException, InterruptedException {
+        return runner(cluster, type, user).runNow(Duration.ZERO);
+    }
+
+    /// Runs a job if it is due; see [ScheduleRunner#runIfDue].
+    public Optional<JobRun> runDue(Cluster cluster, JobType type, String user)
+            throws IOException, InterruptedException {
+        return runner(cluster, type, user).runIfDue();
+    }
+
+    /// Lets the schedules of a new state directory continue at the last backup in the store.
+    public void resumeAtLastBackup(Cluster cluster) throws IOException {
+        if (cluster instanceof AdoptedCluster adopted
+                && StoreInventory.read(cluster.state()).isEmpty()) {
+            try (var store = ClusterStore.open(stores, cluster)) {
+                EarlierRuns.recordAtLastBackup(adopted, store);
+            }
+        }
+    }
+
     /// Runs a job for the daemon if it is due, logs the result and rescans the repository.
     public void runIfDue(Cluster cluster, JobType type) throws IOException, InterruptedException {
-        var due = runner(cluster, type, ClusterReconciler.USER).runIfDue();
+        var due = runDue(cluster, type, ClusterReconciler.USER);
         if (due.isEmpty()) {
             return;
         }

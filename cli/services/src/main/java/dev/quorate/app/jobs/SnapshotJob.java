@@ -13,6 +13,7 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.schedule.Job.Outcome;
 import dev.quorate.backup.schedule.Job.Task;
+import dev.quorate.backup.schedule.JobRun;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.control.Cluster;
 
@@ -89,7 +90,7 @@ record SnapshotJob(StoreOpener stores, InstantSource clock) implements Job {
                                 Stream.concat(
                                                 captured.warnings().stream(),
                                                 captured.unconfirmed().map(Problem::text).stream())
-                                        .map("; warning: "::concat)
+                                        .map(JobRun.WARNING_PREFIX::concat)
                                         .collect(Collectors.joining())));
     }
 

@@ -1,5 +1,6 @@
 package dev.quorate.app.status;
 
+import dev.quorate.BackupKey;
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
 import dev.quorate.Subcommand;
@@ -59,7 +60,8 @@ import java.util.Set;
 public record FactReader(
         StoredClusterState state,
         DaemonState daemonState,
-        Optional<ClusterFacts.DaemonProcess> daemon) {
+        Optional<ClusterFacts.DaemonProcess> daemon,
+        boolean inDaemon) {
     /// Returns the reader for a process that may not be the daemon.
     static FactReader of(Cluster cluster) throws IOException {
         Optional<Holder> daemon = cluster.daemon();
@@ -77,7 +79,8 @@ public record FactReader(
         return new FactReader(
                 cluster.state(),
                 daemonState,
-                daemon.map(holder -> new ClusterFacts.DaemonProcess(holder.pid(), holder.since())));
+                daemon.map(holder -> new ClusterFacts.DaemonProcess(holder.pid(), holder.since())),
+                /* inDaemon= */ false);
     }
 
     /// Returns the facts for the daemon's own metrics and notifications.
@@ -98,7 +101,7 @@ public record FactReader(
                         Optional.empty(),
                         rolloutOpen(state, backups.spec(), probe.view()));
         var self = new ClusterFacts.DaemonProcess(ProcessHandle.current().pid(), since);
-        return new FactReader(state, DaemonState.RUNNING, Optional.of(self))
+        return new FactReader(state, DaemonState.RUNNING, Optional.of(self), /* inDaemon= */ true)
                 .read(probe, backups, storeProbe, diagnosis, new PodFacts.Skipped());
     }
 
@@ -300,6 +303,17 @@ public record FactReader(
         };
     }
 
+    /// A command leaves the choice of the key to its terminal, which knows the given ones.
+    private BackupKey backupKey(List<String> recipients) throws IOException {
+        if (!inDaemon) {
+            return recipients.isEmpty() ? BackupKey.UNENCRYPTED : BackupKey.IDENTITY;
+        }
+        return DaemonRecipients.file(state)
+                .readIfValid()
+                .orElse(new DaemonRecipients(List.of()))
+                .adviceFor(recipients, state.hasRecoveryKit(), Machine.current().place());
+    }
+
     private ClusterFacts.ManagerFacts manager(ClusterSpec spec, ClusterView view)
             throws IOException {
         Optional<Problem> stateProblem = state.store().problem();
@@ -310,6 +324,7 @@ public record FactReader(
                 daemonState,
                 daemon,
                 Machine.current().place(),
+                backupKey(gate.recipients(spec)),
                 state.reconcileStatus(),
                 operation,
                 state.suspensions(),

@@ -19,6 +19,8 @@ final class UnitFiles {
     static final Path UNIT = Machine.DAEMON_UNIT;
     static final Path CREDENTIALS = Path.of("/etc/quorate/store.env");
 
+    private static final Pattern ASSIGNMENT = Pattern.compile("(\\w+)=([\"']?)(.*)\\2");
+
     private UnitFiles() {}
 
     /// Returns the daemon's systemd unit. Options that mount a new `/proc`, such as
@@ -140,5 +142,21 @@ final class UnitFiles {
                     "cannot install the daemon: %s contains a control character".formatted(name),
                     Remedy.check("correct the value, then run the same command again"));
         }
+    }
+
+    /// Returns the variables in the lines of a credentials file. An operator may have added lines
+    /// with single quotes or none.
+    static Map<String, String> variables(List<String> credentials) {
+        var variables = new TreeMap<String, String>();
+        for (String line : credentials) {
+            Matcher assignment = ASSIGNMENT.matcher(line.strip());
+            if (assignment.matches()) {
+                String value = assignment.group(3);
+                boolean literal = assignment.group(2).equals("'");
+                variables.put(
+                        assignment.group(1), literal ? value : value.replaceAll("\\\\(.)", "$1"));
+            }
+        }
+        return variables;
     }
 }

@@ -16,6 +16,7 @@ import dev.quorate.app.adoption.ForgetService;
 import dev.quorate.app.adoption.RegistrationService;
 import dev.quorate.app.automation.AutomationService;
 import dev.quorate.app.automation.DaemonStatusService;
+import dev.quorate.app.automation.SingleRun;
 import dev.quorate.app.backup.ArchiveService;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
@@ -84,6 +85,7 @@ import dev.quorate.app.snapshot.SnapshotFileService;
 import dev.quorate.app.status.LiveStatus;
 import dev.quorate.app.status.StatusService;
 import dev.quorate.app.systemd.DaemonInstaller;
+import dev.quorate.app.systemd.SavedCredentials;
 import dev.quorate.app.takeover.ManagerRecovery;
 import dev.quorate.app.takeover.ManagerTakeover;
 import dev.quorate.app.takeover.SigningKeyRotation;
@@ -116,6 +118,7 @@ public final class Services {
     private final Map<String, String> variables;
     private final Ports ports;
     private final Clusters clusters;
+    private final StoreOpener stores;
 
     /// A command creates its services when it begins.
     private final Stopwatch commandTime;
@@ -132,6 +135,7 @@ public final class Services {
                         ports.connector(),
                         ports.ids(),
                         (url, environment) -> AgeCipher.of(url, environment));
+        this.stores = SavedCredentials.on(machine(), ports.stores(), clusters);
     }
 
     /// Returns the services with the real ports.
@@ -157,7 +161,7 @@ public final class Services {
     }
 
     public Repositories repositories() {
-        return new Repositories(clusters, ports.stores());
+        return new Repositories(clusters, stores);
     }
 
     public ClusterBinaries clusterBinaries() {
@@ -187,7 +191,7 @@ public final class Services {
     }
 
     public DaemonInstaller daemonInstaller() {
-        return new DaemonInstaller(clusters, ports.stores(), machine());
+        return new DaemonInstaller(clusters, stores, machine());
     }
 
     public ServerCheck serverCheck(Servers servers) {
@@ -226,7 +230,7 @@ public final class Services {
     }
 
     public RecoveryKits kits() {
-        return new RecoveryKits(clusters, kitReader(), ports.stores(), clock());
+        return new RecoveryKits(clusters, kitReader(), stores, clock());
     }
 
     public AdoptionService adoption() {
@@ -239,7 +243,7 @@ public final class Services {
                 adoptedSpecs(),
                 clusterBinaries(),
                 clock(),
-                ports.stores(),
+                stores,
                 firstBackup());
     }
 
@@ -258,7 +262,7 @@ public final class Services {
                 specs(),
                 existingBackups(),
                 claims(),
-                ports.stores(),
+                stores,
                 ports.etcdChecks(),
                 clock());
     }
@@ -268,15 +272,15 @@ public final class Services {
     }
 
     public RegistrationService registration() {
-        return new RegistrationService(clusters, specs(), ports.stores(), clock());
+        return new RegistrationService(clusters, specs(), stores, clock());
     }
 
     private ExistingBackups existingBackups() {
-        return new ExistingBackups(clusters, ports.stores(), takeover());
+        return new ExistingBackups(clusters, stores, takeover());
     }
 
     private ClaimService claims() {
-        return new ClaimService(ports.stores());
+        return new ClaimService(stores);
     }
 
     public ArchiveService archive(BackupScope scope) {
@@ -291,17 +295,29 @@ public final class Services {
             ManagerState state,
             Function<String, ClusterReconciler.Supervisor> watches,
             Jobs jobs) {
-        var services = new Services(Map.of(), ports);
+        return new Services(Map.of("QUORATE_HOME", state.root().toString()), ports)
+                .automation(state, watches, jobs);
+    }
+
+    private AutomationService automation(
+            ManagerState state, Function<String, ClusterReconciler.Supervisor> watches, Jobs jobs) {
         return new AutomationService(
                 state,
                 watches,
                 jobs,
                 ports.connector(),
-                ports.stores(),
-                services.escrows(state),
-                services.nodeFiles(),
-                services::copies,
-                services::splitBrainsWith);
+                stores,
+                escrows(state),
+                nodeFiles(),
+                this::copies,
+                this::splitBrainsWith);
+    }
+
+    public SingleRun singleRun(ProgressListener progress) throws IOException {
+        ManagerState state = clusters.managerState();
+        Jobs jobs =
+                jobs(version -> ports.installer().binaries(version, progress), AgeIdentities.NONE);
+        return new SingleRun(state, automation(state, _ -> SingleRun.SUPERVISOR, jobs), jobs);
     }
 
     public CopyService copies(BackupScope scope) {
@@ -340,7 +356,7 @@ public final class Services {
 
     public SigningKeyRotation signingKeyRotation() {
         return new SigningKeyRotation(
-                repositories(), clock(), ports.stores(), claims(), this::backups, this::inventory);
+                repositories(), clock(), stores, claims(), this::backups, this::inventory);
     }
 
     public CertificateService certificates() {
@@ -358,7 +374,7 @@ public final class Services {
     }
 
     private ClusterStores storeAccess() {
-        return new StoreAccess(clusters, ports.stores());
+        return new StoreAccess(clusters, stores);
     }
 
     private ClusterBackups lifecycleBackups() {
@@ -396,13 +412,13 @@ public final class Services {
     }
 
     public InPlaceService inPlace() {
-        return inPlace(ports.stores());
+        return inPlace(stores);
     }
 
     /// Returns the service for a quorum recovery. One from a named member does not need the store.
     public InPlaceService inPlaceFrom(Optional<String> source) {
         boolean fromMember = source.isPresent() && !source.get().equals(RecoverySource.BACKUP);
-        return inPlace(fromMember ? ports.stores().withBriefRetries() : ports.stores());
+        return inPlace(fromMember ? stores.withBriefRetries() : stores);
     }
 
     private InPlaceService inPlace(StoreOpener stores) {
@@ -423,11 +439,11 @@ public final class Services {
     }
 
     public InventoryService inventory(Cluster cluster) {
-        return new InventoryService(ports.stores(), cluster);
+        return new InventoryService(stores, cluster);
     }
 
     public AcceptanceService acceptances(Cluster cluster) {
-        return new AcceptanceService(ports.stores(), cluster, inventory(cluster));
+        return new AcceptanceService(stores, cluster, inventory(cluster));
     }
 
     public Jobs jobs(ClusterReconciler.Binaries binaries, AgeIdentities identities)
@@ -435,7 +451,7 @@ public final class Services {
         return Jobs.all(
                 clusters.managerState(),
                 ports.connector(),
-                ports.stores(),
+                stores,
                 this::inventory,
                 new DrillJob(
                         repositories(),
@@ -445,7 +461,7 @@ public final class Services {
                         binaries,
                         identities,
                         readiness(),
-                        ports.stores()),
+                        stores),
                 readiness()::refresh);
     }
 
@@ -458,7 +474,7 @@ public final class Services {
     }
 
     public KitStore kitStore() {
-        return new KitStore(ports.stores());
+        return new KitStore(stores);
     }
 
     public KitReader kitReader() {
@@ -486,7 +502,7 @@ public final class Services {
         return new ManagerRecovery(
                 clusters,
                 ports.connector(),
-                ports.stores(),
+                stores,
                 status(),
                 takeover(),
                 address,
@@ -503,7 +519,7 @@ public final class Services {
     public ManagerTakeover takeover() {
         return new ManagerTakeover(
                 clusters,
-                ports.stores(),
+                stores,
                 claims(),
                 changes(),
                 signingKeyRotation(),
@@ -593,7 +609,7 @@ public final class Services {
     }
 
     private SplitBrainService splitBrainsWith(ClusterReconciler.Binaries binaries) {
-        return new SplitBrainService(ports.connector(), ports.stores(), binaries, this::inventory);
+        return new SplitBrainService(ports.connector(), stores, binaries, this::inventory);
     }
 
     public StateService state() {

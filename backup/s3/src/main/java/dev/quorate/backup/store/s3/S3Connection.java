@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.backup.store.StoreSettings.SavedVariables;
 import dev.quorate.backup.store.s3.S3Settings.Setting;
 import dev.quorate.certs.Tls;
 import dev.quorate.manager.spec.value.S3Address;
@@ -65,19 +66,61 @@ final class S3Connection implements AutoCloseable {
     private final S3Settings settings;
     private final Region region;
     private final S3Failures failures;
-    private final ProxyRoutes routes = new ProxyRoutes(System.getenv());
-    private final ProxyRoutes stsRoutes = new ProxyRoutes(System.getenv());
+    private final ProxyRoutes routes;
+    private final ProxyRoutes stsRoutes;
     private final Queue<SdkAutoCloseable> opened = new ConcurrentLinkedQueue<>();
     private final Lazy<AwsCredentialsProvider> credentials;
 
     S3Connection(S3Address address, StoreSettings store) {
-        this.settings = new S3Settings(address, store, System.getenv(), profiles());
+        var own = new S3Settings(address, store, System.getenv(), profiles());
+        Optional<SavedVariables> saved = store.saved().filter(variables -> needs(own, variables));
+        this.settings = saved.map(variables -> with(own, variables)).orElse(own);
+        this.routes = new ProxyRoutes(settings.variables());
+        this.stsRoutes = new ProxyRoutes(settings.variables());
         // The SDK finds the endpoint itself, and must not see an invalid one.
         var _ = settings.endpoint();
         this.region = region(settings);
         var source = new S3Credentials(settings, this);
         this.credentials = new Lazy<>(source::open);
-        this.failures = new S3Failures(settings, source.origin(), routes, Clock.systemUTC());
+        String file =
+                saved.map(variables -> " (saved in %s)".formatted(variables.file())).orElse("");
+        this.failures =
+                new S3Failures(
+                        settings,
+                        source.origin().map(name -> name + file),
+                        routes,
+                        Clock.systemUTC());
+    }
+
+    /// Returns whether this process has no credentials, and names no other server than the daemon.
+    private static boolean needs(S3Settings own, SavedVariables saved) {
+        if (S3Credentials.areGiven(own)) {
+            return false;
+        }
+        Optional<String> server = own.endpoint().map(Setting::value);
+        return server.isEmpty() || server.equals(with(own, saved).endpoint().map(Setting::value));
+    }
+
+    /// Replaces all variables, so that the connection is that of the daemon.
+    private static S3Settings with(S3Settings own, SavedVariables saved) {
+        ProfileFile.Aggregator profiles = ProfileFile.aggregator();
+        profileFile(saved, "AWS_SHARED_CREDENTIALS_FILE", ProfileFile.Type.CREDENTIALS)
+                .ifPresent(profiles::addFile);
+        profileFile(saved, "AWS_CONFIG_FILE", ProfileFile.Type.CONFIGURATION)
+                .ifPresent(profiles::addFile);
+        return new S3Settings(
+                own.address(),
+                own.store(),
+                saved.values(),
+                profiles.addFile(own.profiles()).build());
+    }
+
+    private static Optional<ProfileFile> profileFile(
+            SavedVariables saved, String variable, ProfileFile.Type type) {
+        return Optional.ofNullable(saved.values().get(variable))
+                .map(Path::of)
+                .filter(Files::isReadable)
+                .map(file -> ProfileFile.builder().content(file).type(type).build());
     }
 
     static ProfileFile profiles() {

@@ -3,11 +3,9 @@ package dev.quorate.backup.store.s3;
 import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.AwsCredentialsProviderChain;
 import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 import software.amazon.awssdk.auth.credentials.ContainerCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.EnvironmentVariableCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.InstanceProfileCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
@@ -30,16 +28,29 @@ record S3Credentials(S3Settings settings, S3Connection connection) {
     private static final String TOKEN_FILE = "AWS_WEB_IDENTITY_TOKEN_FILE";
     private static final String SESSION = "quorate";
 
+    /// Returns whether the settings have a source other than the role of an instance, which only a
+    /// request could show.
+    static boolean areGiven(S3Settings settings) {
+        if (settings.namesProfile()) {
+            return settings.profiles().profile(settings.profile()).isPresent();
+        }
+        return hasKeys(settings)
+                || hasToken(settings)
+                || hasProfile(settings)
+                || settings.variable("AWS_CONTAINER_CREDENTIALS_FULL_URI").isPresent()
+                || settings.variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI").isPresent();
+    }
+
     /// Names the source for error messages. Empty if none is configured, so that only a container
     /// or instance role remains.
     Optional<String> origin() {
-        if (hasKeys()) {
+        if (hasKeys(settings)) {
             return Optional.of("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
         }
-        if (hasToken()) {
+        if (hasToken(settings)) {
             return Optional.of("AWS_ROLE_ARN and " + TOKEN_FILE);
         }
-        if (hasProfile()) {
+        if (hasProfile(settings)) {
             return Optional.of("the AWS profile \"%s\"".formatted(settings.profile()));
         }
         return Optional.empty();
@@ -52,36 +63,55 @@ record S3Credentials(S3Settings settings, S3Connection connection) {
                     AwsBasicCredentials.create(
                             keys.get().accessKeyId(), keys.get().secretAccessKey()));
         }
-        if (hasKeys()) {
-            return AwsCredentialsProviderChain.of(
-                    SystemPropertyCredentialsProvider.create(),
-                    EnvironmentVariableCredentialsProvider.create());
+        if (hasKeys(settings)) {
+            return hasKeysInProperties()
+                    ? SystemPropertyCredentialsProvider.create()
+                    : keysInVariables();
         }
-        if (hasToken()) {
+        if (hasToken(settings)) {
             return webIdentity(
-                    settings.variable("AWS_ROLE_ARN")
-                            .orElseThrow(
-                                    () -> new IllegalStateException("AWS_ROLE_ARN is not set")),
+                    requireVariable("AWS_ROLE_ARN"),
                     settings.variable(TOKEN_FILE).orElseThrow(),
                     settings.variable("AWS_ROLE_SESSION_NAME").orElse(SESSION));
         }
-        if (hasProfile()) {
+        if (hasProfile(settings)) {
             return profile(settings.profile(), new HashSet<>());
         }
         settings.checkRoleUrls();
         return DefaultCredentialsProvider.builder().build();
     }
 
-    private boolean hasKeys() {
+    private static boolean hasKeys(S3Settings settings) {
         return settings.store().keys().isPresent()
                 || (!settings.namesProfile()
-                        && SdkSystemSetting.AWS_ACCESS_KEY_ID
-                                .getStringValue()
-                                .filter(key -> !key.isEmpty())
-                                .isPresent());
+                        && (settings.variable("AWS_ACCESS_KEY_ID").isPresent()
+                                || hasKeysInProperties()));
     }
 
-    private boolean hasToken() {
+    private static boolean hasKeysInProperties() {
+        return !System.getProperty(SdkSystemSetting.AWS_ACCESS_KEY_ID.property(), "").isEmpty();
+    }
+
+    private AwsCredentialsProvider keysInVariables() {
+        return fixed(
+                requireVariable("AWS_ACCESS_KEY_ID").strip(),
+                requireVariable("AWS_SECRET_ACCESS_KEY").strip(),
+                settings.variable("AWS_SESSION_TOKEN").map(String::strip));
+    }
+
+    private String requireVariable(String name) {
+        return settings.variable(name)
+                .orElseThrow(() -> new IllegalStateException(name + " is not set"));
+    }
+
+    private static AwsCredentialsProvider fixed(String key, String secret, Optional<String> token) {
+        return StaticCredentialsProvider.create(
+                token.isPresent()
+                        ? AwsSessionCredentials.create(key, secret, token.get())
+                        : AwsBasicCredentials.create(key, secret));
+    }
+
+    private static boolean hasToken(S3Settings settings) {
         return !settings.namesProfile()
                 && settings.variable(TOKEN_FILE).isPresent()
                 && settings.property(settings.profile(), "role_arn").isEmpty();
@@ -90,7 +120,7 @@ record S3Credentials(S3Settings settings, S3Connection connection) {
     /// Returns whether the credentials must come from a profile. A profile may hold only a region.
     /// A profile that is named but missing is an error. The profile of an address never falls back
     /// to the credentials of another store.
-    private boolean hasProfile() {
+    private static boolean hasProfile(S3Settings settings) {
         var name = settings.profile();
         if (settings.namesProfile()) {
             return true;
@@ -113,14 +143,13 @@ record S3Credentials(S3Settings settings, S3Connection connection) {
         // A profile that has keys may be the source of its own role.
         if (role.isPresent() && key.isPresent() && !visited.isEmpty()) {
             var secret = profile.property("aws_secret_access_key").orElse("");
-            var token = profile.property("aws_session_token");
-            return StaticCredentialsProvider.create(
-                    token.isPresent()
-                            ? AwsSessionCredentials.create(key.get(), secret, token.get())
-                            : AwsBasicCredentials.create(key.get(), secret));
+            return fixed(key.get(), secret, profile.property("aws_session_token"));
         }
         if (role.isEmpty()) {
-            return ProfileCredentialsProvider.create(name);
+            return ProfileCredentialsProvider.builder()
+                    .profileFile(settings.profiles())
+                    .profileName(name)
+                    .build();
         }
         if (!visited.add(name)) {
             throw new IllegalStateException(
@@ -142,8 +171,7 @@ record S3Credentials(S3Settings settings, S3Connection connection) {
                                     case "Ec2InstanceMetadata" ->
                                             InstanceProfileCredentialsProvider.create();
                                     case "EcsContainer" -> ContainerCredentialsProvider.create();
-                                    case "Environment" ->
-                                            EnvironmentVariableCredentialsProvider.create();
+                                    case "Environment" -> keysInVariables();
                                     default ->
                                             throw new IllegalStateException(
                                                     "role_arn needs source_profile,"

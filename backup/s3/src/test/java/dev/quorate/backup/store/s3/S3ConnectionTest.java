@@ -1,19 +1,33 @@
 package dev.quorate.backup.store.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.sun.net.httpserver.HttpServer;
+
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.LocalS3;
+import dev.quorate.backup.store.S3Keys;
+import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.backup.store.StoreSettings.SavedVariables;
+import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 
 class S3ConnectionTest {
     /// Responds to all requests on one connection until it is closed.
@@ -31,6 +45,66 @@ class S3ConnectionTest {
         } catch (IOException reset) {
             // A reset also closes the connection.
         }
+    }
+
+    /// Lists a store, and returns the key ID with which the request was signed.
+    private static String keyUsed(StoreSettings settings) throws IOException {
+        var authorization = new AtomicReference<>("");
+        HttpServer server = LocalS3.serve(() -> LocalS3.EMPTY_LISTING);
+        server.createContext(
+                "/backups",
+                exchange -> {
+                    try (exchange) {
+                        authorization.set(exchange.getRequestHeaders().getFirst("Authorization"));
+                        exchange.sendResponseHeaders(403, -1);
+                    }
+                });
+        StoreAddress address =
+                StoreAddress.fromSettings(
+                        Map.of(
+                                "store",
+                                "s3://backups",
+                                "s3-path-style",
+                                "true",
+                                "s3-endpoint",
+                                "http://127.0.0.1:" + server.getAddress().getPort()));
+        try (var store = Stores.open(address, settings)) {
+            assertThatThrownBy(() -> store.list("dev/").close()).hasMessageContaining("403");
+            return authorization.get().replaceFirst(".*Credential=(\\w+)/.*", "$1");
+        } finally {
+            server.stop(0);
+        }
+    }
+
+    private static StoreSettings saved(Map<String, String> variables) {
+        return StoreSettings.DEFAULT.withSaved(
+                new SavedVariables(Path.of("/etc/store.env"), variables));
+    }
+
+    @Test
+    void usesSavedCredentialsOnlyWithoutItsOwn(@TempDir Path directory) throws IOException {
+        assumeFalse(
+                System.getenv().containsKey("AWS_ACCESS_KEY_ID")
+                        || !S3Connection.profiles().profiles().isEmpty(),
+                "this test needs an environment without AWS credentials");
+        StoreSettings keys =
+                saved(Map.of("AWS_ACCESS_KEY_ID", "saved", "AWS_SECRET_ACCESS_KEY", "secret"));
+        Path profiles =
+                Files.writeString(
+                        directory.resolve("credentials"),
+                        "[daemon]\naws_access_key_id = profile\naws_secret_access_key = secret\n");
+
+        assertThat(keyUsed(keys)).isEqualTo("saved");
+        assertThat(keyUsed(keys.withKeys(new S3Keys("own", "secret")))).isEqualTo("own");
+        assertThat(
+                        keyUsed(
+                                saved(
+                                        Map.of(
+                                                "AWS_PROFILE",
+                                                "daemon",
+                                                "AWS_SHARED_CREDENTIALS_FILE",
+                                                profiles.toString()))))
+                .isEqualTo("profile");
     }
 
     /// By default, the client keeps idle connections open for a minute.

@@ -1,7 +1,9 @@
 package dev.quorate.app.status.model;
 
+import dev.quorate.BackupKey;
 import dev.quorate.Problem;
 import dev.quorate.Remedy;
+import dev.quorate.RemedyRenderer;
 import dev.quorate.RemedyStep;
 import dev.quorate.app.cluster.DataComparison;
 import dev.quorate.backup.history.CurrentLineage;
@@ -115,6 +117,7 @@ public record ClusterFacts(
             DaemonState daemonState,
             Optional<DaemonProcess> daemon,
             RemedyStep.Place place,
+            BackupKey backupKey,
             Optional<ReconcileStatus> decision,
             Optional<Holder> operation,
             Suspensions suspensions,
@@ -123,7 +126,12 @@ public record ClusterFacts(
             Optional<Problem> stateProblem,
             Optional<ClaimConflict> conflict,
             Optional<String> unknownSuccessor,
-            SettingsFacts settings) {}
+            SettingsFacts settings) {
+        /// Returns the renderer for commands that are run on this machine.
+        public RemedyRenderer remedies() {
+            return RemedyRenderer.at(place).withKey(backupKey);
+        }
+    }
 
     /// @param recipients for whom new backups are encrypted, which may differ from the spec
     /// @param onlyRestores whether this machine was registered only to restore the cluster

@@ -1,7 +1,9 @@
 package dev.quorate.app.status.model;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 
+import dev.quorate.BackupKey;
 import dev.quorate.Remedy;
 import dev.quorate.app.ResultJson.NullIfEmpty;
 import dev.quorate.backup.format.LineageId;
@@ -69,7 +71,10 @@ public record ClusterStatus(
     ///
     /// @param protection as of the last scan, such as `versioned, locked for 30 days`
     public record BackupTarget(
-            String store, boolean encrypted, @JsonProperty("storeProtection") String protection) {}
+            String store,
+            boolean encrypted,
+            @JsonProperty("storeProtection") String protection,
+            @JsonIgnore BackupKey key) {}
 
     /// The earliest expiry among the cluster's certificates in the state directory.
     public record Certificates(Optional<Instant> earliestExpiry) {}

@@ -7,6 +7,7 @@ import dev.quorate.manager.state.ReconcileStatus;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /// A decision of the daemon about one cluster.
@@ -25,16 +26,20 @@ public record DaemonDecision(
         Optional<Instant> until,
         List<DaemonDecision> others) {
     public static DaemonDecision of(ReconcileStatus status) {
+        return of(status, UnaryOperator.identity());
+    }
+
+    static DaemonDecision of(ReconcileStatus status, UnaryOperator<Remedy> renderer) {
         Optional<String> reason = Optional.of(status.code()).filter(text -> !text.isEmpty());
         return new DaemonDecision(
                 status.kind(),
                 reason.map(StableCode::ofReason),
                 reason,
                 status.text(),
-                Optional.of(status.remedy()).filter(text -> !text.isEmpty()),
+                Optional.of(renderer.apply(status.remedy())).filter(text -> !text.isEmpty()),
                 status.since(),
                 status.until(),
-                status.all().skip(1).map(DaemonDecision::of).toList());
+                status.all().skip(1).map(other -> of(other, renderer)).toList());
     }
 
     /// Returns this decision followed by the others.

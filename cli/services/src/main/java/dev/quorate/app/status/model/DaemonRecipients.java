@@ -1,6 +1,8 @@
 package dev.quorate.app.status.model;
 
+import dev.quorate.BackupKey;
 import dev.quorate.Remedy;
+import dev.quorate.RemedyStep.Place;
 import dev.quorate.Subcommand;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.manager.state.StateRecord;
@@ -31,10 +33,21 @@ public record DaemonRecipients(List<String> recipients) {
                         .anyMatch(each -> recipients.stream().anyMatch(each::equalsIgnoreCase));
     }
 
+    /// Returns the key that the daemon's advice must ask for. Commands share the identities of a
+    /// daemon that the unit runs, because it has no flags that could give it others.
+    public BackupKey adviceFor(List<String> ofBackups, boolean hasKit, Place place) {
+        if (ofBackups.isEmpty()) {
+            return BackupKey.UNENCRYPTED;
+        }
+        if (place == Place.SERVER_WITH_UNIT && canRead(ofBackups)) {
+            return BackupKey.SAVED;
+        }
+        return BackupKey.ofOperator(hasKit);
+    }
+
     /// Returns the ways to end [#NO_IDENTITY].
     public Remedy remedy(String cluster, boolean hasKit) {
-        Remedy supply =
-                Remedy.startDaemonWith(List.of(hasKit ? "--recovery-kit" : "--identity", "FILE"));
+        Remedy supply = Remedy.startDaemonWith(BackupKey.ofOperator(hasKit).option());
         if (!hasKit && !recipients.isEmpty()) {
             supply =
                     Remedy.check("below, also repeat each --identity that the daemon has now")

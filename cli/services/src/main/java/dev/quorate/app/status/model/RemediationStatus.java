@@ -44,7 +44,8 @@ public record RemediationStatus(
                         .pause()
                         .map(pause -> new Paused(pause.reason(), pause.user(), pause.since())),
                 maintenance,
-                manager.decision().map(DaemonDecision::of));
+                manager.decision()
+                        .map(last -> DaemonDecision.of(last, manager.remedies()::render)));
     }
 
     /// Returns the remedy for a crash loop that a running daemon reports.

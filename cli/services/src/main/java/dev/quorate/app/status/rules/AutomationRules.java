@@ -95,6 +95,12 @@ public final class AutomationRules {
                                                     "shows whether it is stopped, blocked or short"
                                                             + " of processor time")));
         }
+        if (state == DaemonState.NEVER_STARTED && !archives && hasRunFromCron(facts)) {
+            if (!facts.spec().repairsAutomatically()) {
+                return Optional.empty();
+            }
+            missing = "no automatic repair";
+        }
         Reason reason =
                 state == DaemonState.STOPPED && archives
                         ? Reason.DAEMON_STOPPED
@@ -102,6 +108,13 @@ public final class AutomationRules {
         return Optional.of(
                 Condition.of(reason, "the daemon is not running: " + missing)
                         .withRemedy(Remedy.startDaemon()));
+    }
+
+    /// Another rule reports the snapshots that cron has missed since.
+    private static boolean hasRunFromCron(ClusterFacts facts) {
+        return facts.backups().schedules().stream()
+                .anyMatch(each ->
+                        each.kind() == JobType.SNAPSHOT && each.status().lastSuccess().isPresent());
     }
 
     static Optional<Condition> onlyRestores(ClusterFacts facts) {

@@ -1,7 +1,6 @@
 package dev.quorate.app.status.rules;
 
 import dev.quorate.Remedy;
-import dev.quorate.RemedyRenderer;
 import dev.quorate.Subcommand;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.status.model.ClusterFacts;
@@ -101,9 +100,7 @@ public final class StatusRules {
         if (needsTls && CertificateRules.invalid(facts).isPresent()) {
             return Remedy.NONE;
         }
-        return RemedyRenderer.at(facts.manager().place())
-                .encrypted(!facts.manager().settings().recipients().isEmpty())
-                .render(condition.remedy().orElse(Remedy.NONE));
+        return facts.manager().remedies().render(condition.remedy().orElse(Remedy.NONE));
     }
 
     /// @param store the address of the configured backup store
@@ -151,7 +148,8 @@ public final class StatusRules {
                 new ClusterStatus.BackupTarget(
                         store.toString(),
                         !facts.manager().settings().recipients().isEmpty(),
-                        protection.text()),
+                        protection.text(),
+                        facts.manager().backupKey()),
                 Obstacles.toRestore(facts, conditions)
                         .map(facts.backups()::withRestoreObstacle)
                         .orElse(facts.backups()),
