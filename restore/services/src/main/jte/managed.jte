@@ -84,7 +84,7 @@ quorate daemon install${book.daemonOptions()}
 @if(book.onServers())
 `dr recover-manager` succeeds although no member responds. If `host trust` reports a changed key, compare the fingerprint on the server's console, and add `--replace HOST`.
 
-To use other hosts or addresses, copy `clusters/${name}/cluster.yaml` from the state directory and change its `hosts`. Then pass the copy with `-f SPEC` to `host trust`, instead of `-c`, and to `dr recover-quorum`.
+To use other hosts or addresses, run `quorate cluster spec -c ${name} --to-file SPEC` and change the `hosts` in that file. Then pass it with `-f SPEC` to `host trust`, instead of `-c`, and to `dr recover-quorum`.
 @endif
 @else
 There is no escrow, so the cluster cannot keep its name and its CAs. To keep both in the future, create a recovery kit with `cluster apply --recovery-kit FILE`. You need Quorate ${facts.toolVersion()} or later, ${book.needed()}.

@@ -135,6 +135,27 @@ public record Remedy(@JsonValue List<RemedyStep> steps) {
         return only(Place.SERVER).then(instead.only(Place.CONTAINER));
     }
 
+    /// Writes a cluster's spec to a file, edits that file and applies it.
+    ///
+    /// @param edit such as `set spec.members: 5`
+    public static Remedy changeSpec(String cluster, String edit) {
+        return editSpec(cluster, edit)
+                .then(Subcommand.CLUSTER_APPLY.on(cluster).with("-f", editedSpec(cluster)));
+    }
+
+    /// Like [#changeSpec], without the step that applies [#editedSpec].
+    public static Remedy editSpec(String cluster, String edit) {
+        return Subcommand.CLUSTER_SPEC
+                .on(cluster)
+                .with("--to-file", editedSpec(cluster))
+                .then(check("in %s, %s".formatted(editedSpec(cluster), edit)));
+    }
+
+    /// Returns the file of [#editSpec]. `NAME.yaml` may be the operator's own file.
+    public static String editedSpec(String cluster) {
+        return cluster + ".new.yaml";
+    }
+
     /// Starts the daemon in the way that it is installed.
     public static Remedy startDaemon() {
         return forDaemon(

@@ -46,6 +46,7 @@ public enum Subcommand {
     CLUSTER_PAUSE("cluster pause", StoreUse.NONE),
     CLUSTER_RESUME("cluster resume", StoreUse.NONE),
     CLUSTER_SCALE("cluster scale", StoreUse.NONE),
+    CLUSTER_SPEC("cluster spec", StoreUse.NONE),
     CLUSTER_STATUS("cluster status", StoreUse.NONE),
     CLUSTER_TAKE_OVER("cluster take-over", StoreUse.NONE),
     CLUSTER_UPGRADE("cluster upgrade", StoreUse.NONE),

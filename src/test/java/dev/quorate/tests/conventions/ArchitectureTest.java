@@ -334,7 +334,7 @@ class ArchitectureTest {
                     # Only the local spool needs no endorsement.
                     VerifyingKey.succeeding: Spool
                     # Only SettingsGate stores a spec or creates settings for upload. The others print or compare a spec, or change other files.
-                    SpecWriter.yaml: InheritedSettings Relocation ServerSpec SettingsGate SettingsInForce SpecDiff SpecLoader
+                    SpecWriter.yaml: InheritedSettings Relocation ServerSpec SettingsGate SettingsInForce SpecDiff SpecExport SpecLoader
                     (File|Etcd)?StateStore.changeFiles: ChainKeys ControlPlaneRebuild EscrowArchive HostTrust ManagerRecovery SettingsGate StateContent StoredClusterState
                     Released.<init>: SettingsGate
                     (StoreClaims.publish|Escrow.update): RepositorySettings

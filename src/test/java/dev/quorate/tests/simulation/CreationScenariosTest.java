@@ -24,8 +24,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /// Creations that end with a first backup. `SshCreationIT` has the parts that need real SSH.
 @Tag("simulation")
@@ -53,12 +51,13 @@ class CreationScenariosTest {
         assertThat(created.out()).contains("created: 3/3 members healthy", "(verified: hashkv)");
         assertThat(created.err()).contains("next:  quorate daemon install");
         assertThat(backups()).isEqualTo(1);
-        Matcher copy = Pattern.compile("in Git: cp -i (\\S+) prod.yaml").matcher(created.err());
-        assertThat(copy.find()).as(created.err()).isTrue();
-        Path spec = Files.copy(Path.of(copy.group(1)), deployment.root.resolve("prod.yaml"));
+        assertThat(created.err()).contains("in Git: quorate cluster spec -c prod");
+        Path spec = deployment.root.resolve("prod.yaml");
+        run("cluster spec -c prod --to-file " + spec).expect(0);
         // A change would need the confirmation that --no-input refuses.
         run("cluster apply -c prod --no-input -f " + spec).expect(0);
-        assertThat(Path.of(copy.group(1))).hasSameTextualContentAs(spec);
+        assertThat(deployment.home().resolve("clusters/prod/cluster.yaml"))
+                .hasSameTextualContentAs(spec);
         run(create).expectRefusal(6, "already exists");
     }
 

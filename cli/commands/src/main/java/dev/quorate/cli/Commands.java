@@ -49,6 +49,7 @@ import dev.quorate.cli.cluster.ClusterListCommand;
 import dev.quorate.cli.cluster.ClusterPauseCommand;
 import dev.quorate.cli.cluster.ClusterResumeCommand;
 import dev.quorate.cli.cluster.ClusterScaleCommand;
+import dev.quorate.cli.cluster.ClusterSpecCommand;
 import dev.quorate.cli.cluster.ClusterStatusCommand;
 import dev.quorate.cli.cluster.ClusterTakeOverCommand;
 import dev.quorate.cli.cluster.LeaderCommand;
@@ -57,6 +58,7 @@ import dev.quorate.cli.cluster.OpsCommand;
 import dev.quorate.cli.cluster.OpsListCommand;
 import dev.quorate.cli.cluster.OpsResumeCommand;
 import dev.quorate.cli.cluster.OpsShowCommand;
+import dev.quorate.cli.cluster.StatusCommand;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.command.KitInput;
@@ -126,6 +128,7 @@ final class Commands {
             new Noun(
                     "quorate",
                     QuorateCommand::new,
+                    new Verb("status", StatusCommand::new),
                     cluster(),
                     member(),
                     new Noun("host", HostCommand::new, new Verb("trust", HostTrustCommand::new)),
@@ -217,6 +220,7 @@ final class Commands {
                 new Verb("list", ClusterListCommand::new),
                 new Verb("status", ClusterStatusCommand::new),
                 new Verb("env", ClusterEnvCommand::new),
+                new Verb("spec", ClusterSpecCommand::new),
                 new Verb("endpoints", ClusterEndpointsCommand::new),
                 new Verb("apply", ClusterApplyCommand::new),
                 new Verb("scale", ClusterScaleCommand::new),

@@ -19,12 +19,14 @@ import dev.quorate.io.DiskReserve;
 import picocli.CommandLine;
 import picocli.CommandLine.IExecutionExceptionHandler;
 import picocli.CommandLine.IParameterExceptionHandler;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -57,7 +59,7 @@ public final class ErrorHandler implements IExecutionExceptionHandler, IParamete
         err.println("error: " + printable(failure.problem()));
         err.println("       " + printable(failure.unchanged()));
         err.println("next:  " + printable(failure.remedy().text()));
-        if (verbose(commandLine)) {
+        if (QuorateCommand.isVerbose(commandLine.getCommandSpec())) {
             problem.printStackTrace(err);
         }
         err.flush();
@@ -67,23 +69,48 @@ public final class ErrorHandler implements IExecutionExceptionHandler, IParamete
     @Override
     public int handleParseException(ParameterException problem, String[] args) {
         var commandLine = problem.getCommandLine();
+        CommandSpec command = commandLine.getCommandSpec();
         // Some of picocli's messages have their own "Error:" prefix.
         var message = String.valueOf(problem.getMessage()).replaceFirst("^Error: ", "");
         var unchanged = "Nothing was attempted.";
-        var remedy = Remedy.shell(commandLine.getCommandSpec().qualifiedName()).with("--help");
+        var remedy = Remedy.shell(command.qualifiedName()).with("--help");
+        var suggestions = new StringWriter();
+        String word = unknownCommand(problem);
+        if (word.isEmpty()) {
+            UnmatchedArgumentException.printSuggestions(problem, new PrintWriter(suggestions));
+        } else {
+            message = "unknown command '%s %s'".formatted(command.qualifiedName(), word);
+        }
+        Optional<Remedy> habit = CommandGuess.forHabit(command, word);
+        if (habit.isPresent()) {
+            remedy = word.isEmpty() ? habit.get().or(remedy) : habit.get();
+        } else if (!word.isEmpty()) {
+            CommandGuess.forTypo(command, word)
+                    .ifPresent(
+                            meant -> suggestions.write("Did you mean: " + meant.qualifiedName()));
+        }
         if (wantsDocument(args)) {
             print(ErrorCode.USAGE.error(message, unchanged, remedy), commandLine);
         }
         var err = commandLine.getErr();
         err.println("error: " + printable(message));
-        var suggestions = new StringWriter();
-        if (UnmatchedArgumentException.printSuggestions(problem, new PrintWriter(suggestions))) {
+        if (!suggestions.toString().isEmpty()) {
             err.println("       " + printable(suggestions.toString()));
         }
         err.println("       " + unchanged);
-        err.println("next:  " + remedy);
+        err.println("next:  " + printable(remedy.text()));
         err.flush();
         return Failure.BAD_INPUT.exitCode();
+    }
+
+    /// Returns the word that stands where a group expects a command, or an empty string.
+    private static String unknownCommand(ParameterException problem) {
+        if (problem instanceof UnmatchedArgumentException unmatched
+                && !problem.getCommandLine().getSubcommands().isEmpty()
+                && !unmatched.isUnknownOption()) {
+            return unmatched.getUnmatched().getFirst();
+        }
+        return "";
     }
 
     /// Offers the override if the command has it, and only the reserve is in the way.
@@ -119,11 +146,6 @@ public final class ErrorHandler implements IExecutionExceptionHandler, IParamete
         var leaf = leaf(parsed);
         var output = leaf.matchedOption("--output");
         return output != null && output.getValue() instanceof Format format && format.document();
-    }
-
-    private static boolean verbose(CommandLine commandLine) {
-        return commandLine.getCommandSpec().root().userObject() instanceof QuorateCommand root
-                && root.verbose();
     }
 
     private static ParseResult leaf(ParseResult parsed) {

@@ -20,7 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Assigns commands and options to the headings under which help lists them.
+/// Assigns commands and options to the headings under which help lists them, and selects the common
+/// options.
 final class HelpLayout {
     /// A heading and its subcommands, in display order.
     record Group(String heading, List<String> commands) {
@@ -97,8 +98,8 @@ final class HelpLayout {
                             new Group("Create and change", "create apply scale destroy"),
                             new Group("Maintain", "upgrade defrag")));
 
-    /// The commands that call `ClusterOption.required()`. picocli cannot tell, because all commands
-    /// share one `-c` option.
+    /// The commands whose real run needs `-c`; see `ClusterOption.required()`. picocli cannot tell,
+    /// because all commands share one `-c` option.
     private static final Set<String> CLUSTER_REQUIRED =
             Set.of(
                     "cluster apply",
@@ -126,7 +127,6 @@ final class HelpLayout {
                     "member restart",
                     "member maintenance",
                     "member quarantine purge",
-                    "backup now",
                     "backup import",
                     "backup prune",
                     "backup hold",
@@ -142,7 +142,33 @@ final class HelpLayout {
                     "certs renew",
                     "certs issue");
 
+    /// The options that only `--help -v` shows if a command's help exceeds a screen. All others are
+    /// common. An entry is a regular expression for an option's long name, or for a command and
+    /// that name.
+    private static final List<String> ADVANCED_OPTIONS =
+            List.of(
+                    "--(help|verbose|yes|no-input|timeout|wait)",
+                    "--(override|use-disk-reserve|leaked-since)",
+                    "(?!backup hold).* --reason",
+                    "--(to-)?s3-(region|path-style|ca|profile|sse|kms-key-id|storage-class)",
+                    "(?!cluster (adopt|create)).* --s3-endpoint",
+                    "--(store-time|trust|recipient|escrow-recipient)",
+                    "--(branch|allow-mismatch|files-at|accept-file|from-cluster|deleted-before)",
+                    "--(no-bump|keep-history|ca-dir|etcd-prefix|all-fields|quiet-period)",
+                    "(restore|kube) .* --(store|identity|output)",
+                    "restore .* --etcd-version",
+                    "kube diff --(before-delete|from-backup|to-backup)",
+                    "cluster adopt"
+                        + " --(signing-key|deployment|context|installation|file|confirm|output)");
+
     private HelpLayout() {}
+
+    static boolean isCommon(CommandSpec command, OptionSpec option) {
+        String name = option.longestName();
+        String qualified = name(command) + " " + name;
+        return ADVANCED_OPTIONS.stream()
+                .noneMatch(entry -> name.matches(entry) || qualified.matches(entry));
+    }
 
     static String heading(OptionSpec option) {
         var byClass =
@@ -158,6 +184,11 @@ final class HelpLayout {
     }
 
     static boolean requiresCluster(CommandSpec command) {
-        return CLUSTER_REQUIRED.contains(command.qualifiedName().replaceFirst("quorate ", ""));
+        return CLUSTER_REQUIRED.contains(name(command));
+    }
+
+    /// Returns the words after `quorate`.
+    static String name(CommandSpec command) {
+        return command.qualifiedName().replaceFirst("quorate ", "");
     }
 }

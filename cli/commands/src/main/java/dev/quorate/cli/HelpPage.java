@@ -11,12 +11,16 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /// The help of one command, with subcommands and options grouped by purpose. It is built only when
 /// help is printed, and is also the source of `docs/reference/cli.md`.
 record HelpPage(CommandSpec command) {
     private static final int WIDTH = 100;
+    private static final int HEIGHT = 40;
+    private static final Pattern SENTENCE_END = Pattern.compile("(?<=\\.)(?<!Experimental\\.) ");
     static final String ADVANCED = "Advanced commands";
     static final String ADVANCED_NOTE =
             "This is an advanced command. Its name, options and output may change in a minor"
@@ -34,11 +38,17 @@ record HelpPage(CommandSpec command) {
                 .map(HelpPage::unescape)
                 .filter(text -> !text.isBlank())
                 .forEach(paragraphs::add);
-        paragraphs.addAll(ExperimentalFeature.notes(command));
-        if (command.subcommands().isEmpty() && !StableCommands.includes(command)) {
-            paragraphs.add(ADVANCED_NOTE);
-        }
+        paragraphs.addAll(notes());
         return paragraphs;
+    }
+
+    /// Returns the paragraphs that say what may change in a minor release.
+    private List<String> notes() {
+        var notes = new ArrayList<>(ExperimentalFeature.notes(command));
+        if (command.subcommands().isEmpty() && !StableCommands.includes(command)) {
+            notes.add(ADVANCED_NOTE);
+        }
+        return notes;
     }
 
     List<String> examples() {
@@ -114,6 +124,10 @@ record HelpPage(CommandSpec command) {
 
     /// Returns the arguments, followed by the options by heading.
     List<Section> options() {
+        return options(_ -> true);
+    }
+
+    private List<Section> options(Predicate<OptionSpec> wanted) {
         var sections = new ArrayList<Section>();
         sections.add(
                 new Section(
@@ -123,6 +137,7 @@ record HelpPage(CommandSpec command) {
                                 .toList()));
         var options =
                 command.options().stream()
+                        .filter(wanted)
                         .filter(option ->
                                 !option.hidden()
                                         && (!option.versionHelp() || command.parent() == null))
@@ -139,27 +154,79 @@ record HelpPage(CommandSpec command) {
         return withRows(sections);
     }
 
-    /// Returns the page as `--help` prints it. It opens with the summary and the examples, of which
-    /// the first is the common use.
+    /// Returns the page as `--help` prints it: the whole text if that fits on a screen, and
+    /// otherwise the examples, the first paragraph and the common options.
+    String screen() {
+        String whole = text();
+        if (whole.lines().count() <= HEIGHT) {
+            return whole;
+        }
+        var paragraphs = new ArrayList<>(description().stream().skip(1).limit(1).toList());
+        notes().stream().filter(note -> !paragraphs.contains(note)).forEach(paragraphs::add);
+        StringBuilder page = opening(paragraphs);
+        if (command.subcommands().isEmpty()) {
+            append(page, List.of(commonOptions()));
+        } else {
+            appendWithAdvancedNames(page, subcommands());
+        }
+        return page.append(
+                        "\nRun '%s --help -v' for all options and the full description.\n"
+                                .formatted(command.qualifiedName()))
+                .append(subcommandHint())
+                .toString();
+    }
+
+    /// Returns the page as `--help -v` prints it.
     String text() {
-        var page = new StringBuilder();
-        List<String> paragraphs = description();
-        page.append(wrap("", paragraphs.getFirst(), 0));
-        page.append(command.parent() == null ? "\nGetting started:\n" : "\nExamples:\n");
-        examples().forEach(line -> page.append(("  " + line).stripTrailing()).append('\n'));
-        page.append('\n');
-        paragraphs.stream()
-                .skip(1)
-                .forEach(paragraph -> page.append(wrap("", paragraph, 0)).append('\n'));
-        page.append("Usage:\n").append(wrap("  ", synopsis(), 6));
+        StringBuilder page = opening(description().stream().skip(1).toList());
         append(page, subcommands());
         append(page, options());
         if (!command.subcommands().isEmpty()) {
-            page.append(
-                    "\nRun '%s COMMAND --help' for details on a command.\n"
-                            .formatted(command.qualifiedName()));
+            page.append('\n').append(subcommandHint());
         }
         return page.toString();
+    }
+
+    /// Returns the summary, the examples, of which the first is the common use, some paragraphs and
+    /// the usage line.
+    private StringBuilder opening(List<String> paragraphs) {
+        var page = new StringBuilder(wrap("", description().getFirst(), 0));
+        page.append(command.parent() == null ? "\nGetting started:\n" : "\nExamples:\n");
+        examples().forEach(line -> page.append(("  " + line).stripTrailing()).append('\n'));
+        page.append('\n');
+        paragraphs.forEach(paragraph -> page.append(wrap("", paragraph, 0)).append('\n'));
+        return page.append("Usage:\n").append(wrap("  ", synopsis(), 6));
+    }
+
+    private String subcommandHint() {
+        return command.subcommands().isEmpty()
+                ? ""
+                : "Run '%s COMMAND --help' for details on a command.\n"
+                        .formatted(command.qualifiedName());
+    }
+
+    /// Returns the arguments and the common options, each with its first sentence.
+    private Section commonOptions() {
+        List<Row> rows =
+                options(option -> HelpLayout.isCommon(command, option)).stream()
+                        .flatMap(section -> section.rows().stream())
+                        .map(row ->
+                                new Row(row.label(), SENTENCE_END.split(row.description(), 2)[0]))
+                        .toList();
+        return new Section("Common options", rows);
+    }
+
+    private static void appendWithAdvancedNames(StringBuilder page, List<Section> subcommands) {
+        append(
+                page,
+                subcommands.stream().filter(each -> !each.heading().equals(ADVANCED)).toList());
+        for (Section section : subcommands) {
+            if (section.heading().equals(ADVANCED)) {
+                String names =
+                        section.rows().stream().map(Row::label).collect(Collectors.joining(", "));
+                page.append('\n').append(wrap(ADVANCED + ": ", names, 2));
+            }
+        }
     }
 
     private static void append(StringBuilder page, List<Section> sections) {

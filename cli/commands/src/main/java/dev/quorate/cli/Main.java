@@ -17,6 +17,7 @@ import dev.quorate.io.DiskReserve;
 
 import picocli.CommandLine;
 import picocli.CommandLine.ExecutionException;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.RunLast;
@@ -37,11 +38,8 @@ public final class Main {
     private static final Set<String> LONG_RUNNING =
             Set.of("quorate daemon run", "quorate ui", "quorate demo", "quorate etcdctl");
 
-    private static final Set<List<String>> OBSERVING =
-            Set.of(
-                    List.of("cluster", "status"),
-                    List.of("cluster", "list"),
-                    List.of("member", "list"));
+    private static final Pattern OBSERVING =
+            Pattern.compile("(status|cluster status|cluster list|member list)( .*)?");
 
     private static final Pattern OWN_VARIABLE =
             Pattern.compile("(QUORATE|ETCDCTL|AWS)_.*|XDG_.*_HOME|HOME|KUBECONFIG|SSL_CERT_FILE");
@@ -80,8 +78,7 @@ public final class Main {
     private static boolean observesCluster(String[] args) {
         var words = new ArrayList<>(List.of(args));
         words.removeAll(List.of("-v", "--verbose"));
-        return words.size() >= 2
-                && OBSERVING.contains(words.subList(0, 2))
+        return OBSERVING.matcher(String.join(" ", words)).matches()
                 && !words.contains("-h")
                 && !words.contains("--help");
     }
@@ -210,9 +207,14 @@ public final class Main {
                 .setExpandAtFiles(false)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setHelpSectionKeys(List.of("page"))
-                .setHelpSectionMap(Map.of("page", help -> new HelpPage(help.commandSpec()).text()))
+                .setHelpSectionMap(Map.of("page", help -> help(help.commandSpec())))
                 .setExecutionStrategy(Main::execute)
                 .setExecutionExceptionHandler(failures)
                 .setParameterExceptionHandler(failures);
+    }
+
+    private static String help(CommandSpec command) {
+        var page = new HelpPage(command);
+        return QuorateCommand.isVerbose(command) ? page.text() : page.screen();
     }
 }

@@ -20,14 +20,17 @@ import java.io.IOException;
         versionProvider = QuorateCommand.Version.class,
         synopsisSubcommandLabel = "COMMAND",
         footer = {
-            "  quorate demo                                               # see a failure and a"
-                    + " restore",
-            "  quorate cluster create -c dev --local 3                    # start a cluster on this"
-                    + " machine",
-            "  quorate cluster status -c dev                              # check its health",
-            "  quorate backup now -c dev                                  # take a backup",
-            "  quorate restore run -c dev --latest --as dev2 --local 3    # restore it as a new"
-                    + " cluster"
+            "  quorate cluster adopt -c prod --discover --store /srv/backups     # back up the etcd"
+                    + " here",
+            "  quorate daemon install                                            # keep backing it"
+                    + " up",
+            "  quorate status                                                    # check health and"
+                    + " backups",
+            "  quorate restore keys --prefix /app/ --to-time now-1h --into prod  # restore deleted"
+                    + " keys",
+            "  quorate cluster create -c dev --local 3                           # or start a new"
+                    + " cluster",
+            "  quorate demo                                                      # or watch a demo"
         })
 final class QuorateCommand implements Runnable {
     /// Inherited by every subcommand.
@@ -47,8 +50,9 @@ final class QuorateCommand implements Runnable {
         }
     }
 
-    boolean verbose() {
-        return verbose;
+    /// Returns whether `-v` was given to a command or to any command above it.
+    static boolean isVerbose(CommandSpec command) {
+        return command.root().userObject() instanceof QuorateCommand root && root.verbose;
     }
 
     @Override

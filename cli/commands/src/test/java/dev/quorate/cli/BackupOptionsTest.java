@@ -25,7 +25,8 @@ class BackupOptionsTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "2 | backup now | Missing required option: -c",
+                "2 | backup prune | Missing required option: -c",
+                "5 | backup now | no clusters found",
                 "2 | backup list -c dev --s3-region eu-1 | require --store",
                 "2 | backup list -c UPPER | -c UPPER",
                 "2 | backup list -c ../x | -c ../x",

@@ -135,7 +135,7 @@ class CommandDocumentationTest {
                         .filter(line -> !line.contains("--recovery-kit"))
                         .findFirst()
                         .orElse(name)
-                        .replaceAll(" [#|>] .*| -c \\S+", "")
+                        .replaceAll(" +[#|>] .*| -c \\S+| --dry-run", "")
                         .replaceFirst("^(" + name + ") (prod|dev)\\b(?!-)", "$1");
 
         var result =

@@ -77,6 +77,7 @@ class CompletionCommandTest {
         "'quorate member quarantine p', purge",
         "'quorate cluster status --probe', --probe-timeout",
         "'quorate cluster status -o js', json",
+        "'quorate restore run --no-b', --no-bump",
         "'quorate completion z', zsh"
     })
     void completesInBash(String typed, String completed) throws IOException, InterruptedException {

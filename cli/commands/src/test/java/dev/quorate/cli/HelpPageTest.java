@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import picocli.CommandLine.Model.CommandSpec;
@@ -51,9 +52,40 @@ class HelpPageTest {
         command.subcommands().values().forEach(child -> checkHelp(child.getCommandSpec()));
     }
 
+    @ParameterizedTest
+    @MethodSource("dev.quorate.cli.CommandDocumentationTest#pages")
+    void helpFitsOnAScreenAndSaysHowToSeeTheRest(HelpPage page) {
+        String name = page.command().qualifiedName();
+        String line = (name + " --help").replaceFirst("quorate ", "");
+
+        String screen = help(line);
+
+        assertThat(screen.lines())
+                .as("see ADVANCED_OPTIONS in HelpLayout")
+                .hasSizeLessThanOrEqualTo(40);
+        assertThat(screen).contains(page.examples());
+        assertThat(help(line + " -v")).isEqualTo(page.text());
+        if (!screen.equals(page.text())) {
+            assertThat(screen).contains("Run '%s --help -v' for all options".formatted(name));
+        }
+    }
+
+    @Test
+    void longHelpKeepsTheCommonOptionsAndTheNotes() {
+        assertThat(help("restore run --help"))
+                .contains("\n  --in-place ", "\n  --to-time TIME ", "is experimental.")
+                .doesNotContain("--s3-region", "--no-bump");
+        assertThat(help("-v restore run -h")).contains("--s3-region", "--no-bump");
+    }
+
+    @Test
+    void rootHelpBeginsWithAdoption() {
+        assertThat(help("--help")).contains("Getting started:\n  quorate cluster adopt ");
+    }
+
     @Test
     void rootHelpGroupsCommands() {
-        assertThat(help("--help"))
+        assertThat(help("--help -v"))
                 .containsSubsequence(
                         "\nClusters:\n  cluster ",
                         "\n  member ",
@@ -81,7 +113,7 @@ class HelpPageTest {
 
     @Test
     void groupsOptionsByPurpose() {
-        assertThat(help("restore run --help"))
+        assertThat(help("restore run --help -v"))
                 .containsSubsequence(
                         "\nOptions:",
                         "\n  --as NAME ",

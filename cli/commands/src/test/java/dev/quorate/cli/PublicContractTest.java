@@ -36,8 +36,8 @@ class PublicContractTest {
 
     /// A command counts as a change unless it is listed here.
     private static final String READ_ONLY =
-            ".* (status|list|show|history|logs?)|cluster (env|endpoints)|restore plan|snapshot"
-                    + " verify|kube (get|diff|deleted)|doctor|completion|version";
+            "status|.* (status|list|show|history|logs?)|cluster (env|endpoints)|restore"
+                    + " plan|snapshot verify|kube (get|diff|deleted)|doctor|completion|version";
 
     /// The commands that work on a file, an operation, this machine or all clusters.
     private static final String WITHOUT_CLUSTER =
@@ -81,7 +81,7 @@ class PublicContractTest {
         "etcd copy, etcd install --from-cluster"
     })
     void mergedCommandHasOnlyItsNewName(String removed, String merged) {
-        run(removed + " -c nope").expectRefusal(2, "Unmatched argument");
+        run(removed + " -c nope").expectRefusal(2, "unknown command");
         run(merged + " -c nope").expectRefusal(5, "\"nope\" not found");
     }
 
@@ -119,7 +119,9 @@ class PublicContractTest {
         Set<String> others = Set.of("list", "scale", "upgrade");
         for (CommandSpec command : COMMANDS) {
             boolean expected =
-                    command.parent().name().equals("cluster") && !others.contains(command.name());
+                    name(command).equals("status")
+                            || (command.parent().name().equals("cluster")
+                                    && !others.contains(command.name()));
 
             assertThat(new HelpPage(command).text().contains("Short for -c NAME"))
                     .as(name(command))

@@ -79,7 +79,7 @@ class UsageErrorTest {
     @Test
     void suggestsSimilarCommand() {
         assertThat(shell.run("cluster", "statsu").err())
-                .contains("\n       Did you mean: cluster status");
+                .contains("\n       Did you mean: quorate cluster status");
         assertThat(shell.run("clsuter").err()).contains("cluster");
     }
 
@@ -97,7 +97,7 @@ class UsageErrorTest {
             })
     void verbosePrintsStackTrace(String line) {
         assertThat(shell.run(line.split(" ")).err())
-                .contains("next:  quorate dr recover-manager", "\tat dev.quorate.");
+                .contains("next:  quorate cluster adopt", "\tat dev.quorate.");
         assertThat(shell.run("cluster", "status", "-c", "nope").err()).doesNotContain("\tat ");
     }
 
@@ -203,7 +203,7 @@ class UsageErrorTest {
                         "remedy",
                         steps ->
                                 assertThat(steps.toString())
-                                        .startsWith("[{kind=quorate, command=dr recover-manager,"))
+                                        .startsWith("[{kind=quorate, command=cluster adopt,"))
                 .containsKeys("message", "details");
     }
 

@@ -27,6 +27,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
@@ -143,9 +144,11 @@ public final class Clusters {
     }
 
     private String resolve(@Nullable String named) throws IOException {
-        if (named != null) {
-            return named;
-        }
+        return named == null ? onlyName() : named;
+    }
+
+    /// Returns the names of the clusters that are not destroyed.
+    public List<String> names() throws IOException {
         var state = managerState();
         var names = new ArrayList<String>();
         for (var name : state.clusters()) {
@@ -153,29 +156,25 @@ public final class Clusters {
                 names.add(name);
             }
         }
-        if (names.size() == 1) {
-            return names.getFirst();
+        return names;
+    }
+
+    /// Returns the only one of [#names].
+    ///
+    /// @throws OperatorException if there is none, or several
+    public String onlyName() throws IOException {
+        List<String> names = names();
+        if (names.isEmpty()) {
+            throw ErrorCode.NO_CLUSTER.error(
+                    "no clusters found in " + managerState().stateStore().location(""),
+                    ClusterRegistry.FIRST_STEPS);
         }
-        throw (names.isEmpty() ? ErrorCode.NO_CLUSTER : ErrorCode.AMBIGUOUS_CLUSTER)
-                .error(
-                        names.isEmpty()
-                                ? "no clusters found in " + state.stateStore().location("")
-                                : "no cluster specified, and there are several: "
-                                        + String.join(", ", names),
-                        names.isEmpty()
-                                ? Subcommand.CLUSTER_ADOPT
-                                        .on("NAME")
-                                        .with("--discover")
-                                        .comment("back up the etcd on this machine")
-                                        .or(
-                                                Subcommand.CLUSTER_CREATE
-                                                        .on("NAME")
-                                                        .with("--local", "3")
-                                                        .comment("create a cluster"))
-                                        .then(ClusterRegistry.RECOVER_MANAGER)
-                                : Remedy.check(
-                                        "add -c NAME to the command, for example -c "
-                                                + names.getFirst()));
+        if (names.size() > 1) {
+            throw ErrorCode.AMBIGUOUS_CLUSTER.error(
+                    "no cluster specified, and there are several: " + String.join(", ", names),
+                    Remedy.check("add -c NAME to the command, for example -c " + names.getFirst()));
+        }
+        return names.getFirst();
     }
 
     /// Opens a cluster for a command that needs a managed one. The caller closes it.

@@ -104,10 +104,10 @@ public record Nodes(
                         ? failed.withRemedy(
                                 failed.remedy()
                                         .then(
-                                                Remedy.check(
+                                                Remedy.changeSpec(
+                                                        cluster.name(),
                                                         "if that node is lost for good, remove it"
-                                                                + " from `hosts` in "
-                                                                + cluster.state().specFile())))
+                                                                + " from `hosts`")))
                         : failed;
             }
         }

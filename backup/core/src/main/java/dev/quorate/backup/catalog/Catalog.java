@@ -34,6 +34,9 @@ public record Catalog(
         List<Unreadable> unreadable,
         UnreadObjects unread,
         List<DrillRecord> drills) {
+    /// Names the newest backup wherever an operator enters an ID.
+    public static final String LATEST = "latest";
+
     private static final int CANDIDATES_MAX = 5;
 
     public Catalog {
@@ -184,17 +187,46 @@ public record Catalog(
 
     /// Finds a backup by an ID that the operator entered.
     ///
-    /// @param text an ID or a unique ID prefix
+    /// @param text an ID, a unique ID prefix or [#LATEST]
     /// @param trusted the key whose backup is preferred if several have the same ID
     /// @throws OperatorException [Failure#NOT_FOUND] if no backup matches, [Failure#BAD_INPUT] if
     ///   several do
     public Backup find(String text, VerifyingKey trusted) {
+        if (text.equals(LATEST)) {
+            return newestIf(backup -> backup.selectable(trusted));
+        }
         return findPreferring(text, backup -> backup.signatureStatus().isSignedBy(trusted));
     }
 
     /// Like [#find(String, VerifyingKey)], for a reader that trusts no key.
     public Backup find(String text) {
-        return findPreferring(text, _ -> false);
+        return text.equals(LATEST)
+                ? newestIf(backup -> !backup.suspect())
+                : findPreferring(text, _ -> false);
+    }
+
+    /// Returns the newest backup, or refuses. An operator must not get an older or a doubtful
+    /// backup without naming it.
+    private Backup newestIf(Predicate<Backup> usable) {
+        if (unread.backups().stream()
+                .anyMatch(id -> backups.isEmpty() || id.compareTo(backups.getLast().id()) > 0)) {
+            throw unread.error("cannot use the newest backup");
+        }
+        if (backups.isEmpty()) {
+            throw missing(LATEST);
+        }
+        Backup newest = backups.getLast();
+        if (!usable.test(newest)) {
+            throw ErrorCode.UNSAFE.error(
+                    "cannot use 'latest': the newest backup, %s, is %s"
+                            .formatted(
+                                    newest.id(),
+                                    newest.suspect()
+                                            ? "suspect"
+                                            : "damaged, imported or untrusted"),
+                    Subcommand.BACKUP_LIST.on(cluster).comment("then name a backup by its ID"));
+        }
+        return newest;
     }
 
     private Backup findPreferring(String text, Predicate<Backup> preferred) {

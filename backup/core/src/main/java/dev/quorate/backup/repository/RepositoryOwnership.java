@@ -209,8 +209,7 @@ record RepositoryOwnership(
         throw ErrorCode.STORE_OF_ANOTHER_CLUSTER.error(
                 "folder %s in the backup store belongs to another cluster: UID %s, expected %s"
                         .formatted(layout.cluster(), other, uid),
-                Remedy.check("set backup.store to another location in a copy of the spec")
-                        .then(Subcommand.CLUSTER_APPLY.on(layout.cluster()).with("-f", "COPY"))
+                Remedy.changeSpec(layout.cluster(), "set backup.store to another location")
                         .then(
                                 Remedy.check(
                                         "or, for a single command, pass --store file:///DIR or"

@@ -43,6 +43,22 @@ class CatalogTest {
     }
 
     @Test
+    void latestNamesTheNewestBackupAndNeverAnOlderOrAnUntrustedOne() throws Exception {
+        var trusted = stored.key.verifyingKey();
+        assertThatThrownBy(() -> stored.catalog().find("latest", trusted))
+                .hasMessageContaining("not found");
+
+        stored.snapshot(NOON);
+        var newest = stored.snapshot(NOON.plusSeconds(60));
+        assertThat(stored.catalog().find("latest", trusted).id()).isEqualTo(newest.id());
+        assertThat(stored.catalog().find("latest").id()).isEqualTo(newest.id());
+
+        var forged = stored.snapshot(NOON.plusSeconds(120), SigningKey.create());
+        assertThatThrownBy(() -> stored.catalog().find("latest", trusted))
+                .hasMessageContaining("cannot use 'latest': the newest backup, " + forged.id());
+    }
+
+    @Test
     void dataWithoutManifestIsOrphan() throws Exception {
         var manifest = stored.snapshot(NOON);
         Files.delete(stored.file(manifest, "manifest.json"));

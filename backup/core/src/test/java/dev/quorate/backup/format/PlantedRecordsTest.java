@@ -129,7 +129,7 @@ class PlantedRecordsTest {
                             assertThat(refused.code())
                                     .isEqualTo(ErrorCode.STORE_OF_ANOTHER_CLUSTER);
                             assertThat(refused.remedy().text())
-                                    .contains("quorate cluster apply -c prod -f COPY");
+                                    .contains("quorate cluster apply -c prod -f prod.new.yaml");
                         });
         assertThat(stored.backups.namedSigner()).contains(stored.key.verifyingKey());
         replace(root.resolve("store/prod/cluster.json"), new byte[0]);

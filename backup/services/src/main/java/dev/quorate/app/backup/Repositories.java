@@ -8,6 +8,7 @@ import dev.quorate.app.Clusters;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -121,14 +122,16 @@ public final class Repositories {
         Remedy remedy;
         String alsoIn = choice instanceof StoreChoice.Given(var other) ? " or in " + other : "";
         if (!(choice instanceof StoreChoice.Given(var given))) {
+            Remedy first =
+                    managerState.clusters().isEmpty()
+                            ? ClusterRegistry.FIRST_STEPS
+                            : Subcommand.CLUSTER_LIST.run();
             remedy =
-                    Subcommand.CLUSTER_LIST
-                            .run()
-                            .then(
-                                    Remedy.check(
-                                            "if the cluster exists only in a backup store, add"
-                                                    + " --recovery-kit FILE, or --store"
-                                                    + " s3://BUCKET/PREFIX"));
+                    first.then(
+                            Remedy.check(
+                                    "if the cluster exists only in a backup store, add"
+                                            + " --recovery-kit FILE, or --store"
+                                            + " s3://BUCKET/PREFIX"));
         } else if (managerState.clusters().isEmpty()) {
             remedy =
                     Subcommand.BACKUP_LIST

@@ -4,6 +4,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.CopyService;
 import dev.quorate.backup.repository.Stores;
+import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.value.S3Options;
@@ -36,8 +37,9 @@ public final class BackupCopyCommand extends RepositoryCommand {
             names = "--to",
             paramLabel = "ADDRESS",
             description =
-                    "Target: file:///DIR or s3://BUCKET/PREFIX (default: the secondary store in the"
-                            + " spec).")
+                    "Target: a directory or s3://BUCKET/PREFIX (default: the secondary store in the"
+                            + " spec).",
+            converter = StoreOptions.PlainPath.class)
     private @Nullable String to;
 
     @Option(names = "--to-s3-profile", paramLabel = "NAME", description = "AWS profile for --to.")

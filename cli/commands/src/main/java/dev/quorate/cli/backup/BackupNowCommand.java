@@ -24,14 +24,16 @@ import java.io.IOException;
                 + " reads it back and signs it. The backup exists only once its manifest is in the"
                 + " store."
         },
-        footer = {
-            "  quorate backup now -c prod",
-            "  quorate backup now -c prod --store s3://etcd-backups"
-        })
+        footer = {"  quorate backup now", "  quorate backup now -c prod --store s3://etcd-backups"})
 public final class BackupNowCommand extends RepositoryCommand {
     @Mixin private WaitOptions waiting;
     @Mixin YesOption yes;
     @Mixin QuietOption quiet;
+
+    @Override
+    protected boolean isHarmless() {
+        return true;
+    }
 
     @Override
     public Integer call() throws IOException, InterruptedException {

@@ -42,7 +42,7 @@ public final class BackupReleaseCommand extends RepositoryCommand {
             if (backup.held()) {
                 terminal().confirm(confirm, "Release backup " + backup.id());
             }
-            var hold = service.release(id);
+            var hold = service.release(backup.id().toString());
             var text =
                     "Backup "
                             + hold.id()

@@ -27,7 +27,7 @@ import java.util.Optional;
                     + " only the manifest is shown."
         },
         footer = {
-            "  quorate backup show 20260102T0304 -c prod",
+            "  quorate backup show latest -c prod",
             "  quorate backup show 20260102T0304 -c prod --depth 3 --top 50"
         })
 public final class BackupShowCommand extends RepositoryCommand {

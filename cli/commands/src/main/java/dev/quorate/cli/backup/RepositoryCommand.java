@@ -19,7 +19,7 @@ import java.io.IOException;
 
 /// The base class of commands that work on the backup repository of one cluster.
 abstract class RepositoryCommand extends BaseCommand {
-    static final String ID_HELP = "Backup ID, or a unique prefix of it.";
+    static final String ID_HELP = "Backup ID, a unique prefix of it, or latest.";
 
     @Mixin ClusterOption option;
     @Mixin StoreOptions store;

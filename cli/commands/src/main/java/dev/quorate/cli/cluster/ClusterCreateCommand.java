@@ -387,10 +387,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
         try (Cluster cluster = clusters().open(name)) {
             if (file == null) {
                 terminal.note(
-                        "To keep the spec in Git: "
-                                + Remedy.shell("cp -i")
-                                        .with(cluster.state().specFile(), name + ".yaml")
-                                        .text());
+                        "To keep the spec in Git: " + Subcommand.CLUSTER_SPEC.on(name).text());
             }
             warnOfMissingEscrow(cluster.spec());
         }

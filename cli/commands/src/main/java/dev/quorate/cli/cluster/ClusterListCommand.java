@@ -3,15 +3,19 @@ package dev.quorate.cli.cluster;
 import dev.quorate.app.ResultJson;
 import dev.quorate.app.status.model.ClusterSummary;
 import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.cli.output.Format;
 import dev.quorate.cli.output.Table;
+import dev.quorate.manager.control.ClusterRegistry;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
+import java.util.List;
 
 /// Implements `cluster list`.
 @Command(
@@ -31,15 +35,23 @@ public final class ClusterListCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var clusters = services().status().list(all, terminal());
-        terminal().print(new ResultJson.Items<>(clusters), output.format, this::printText);
+        print(terminal(), clusters, output.format);
+        if (clusters.isEmpty() && !output.format.document()) {
+            terminal().next(ClusterRegistry.FIRST_STEPS);
+        }
         return clusters.stream().allMatch(ClusterSummary::readable)
                 ? ExitCode.DONE
                 : ExitCode.WARNINGS;
     }
 
-    private void printText(ResultJson.Items<ClusterSummary> clusters) {
+    static void print(Terminal terminal, List<ClusterSummary> clusters, Format format) {
+        terminal.print(
+                new ResultJson.Items<>(clusters), format, _ -> printText(terminal, clusters));
+    }
+
+    private static void printText(Terminal terminal, List<ClusterSummary> clusters) {
         var table = new Table("NAME", "STATUS", "MEMBERS", "VERSION", "REVISION");
-        for (var cluster : clusters.items()) {
+        for (var cluster : clusters) {
             table.row(
                     cluster.name(),
                     cluster.status(),
@@ -47,6 +59,6 @@ public final class ClusterListCommand extends BaseCommand {
                     cluster.etcdVersion().orElse(cluster.readable() ? "unknown" : ""),
                     cluster.revision().map(Object::toString).orElse(""));
         }
-        terminal().data(table, "No clusters found.");
+        terminal.data(table, "No clusters found.");
     }
 }

@@ -12,7 +12,9 @@ import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.app.status.FactReader;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.wiring.Services;
+import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.io.DiskReserve;
@@ -36,7 +38,8 @@ import java.util.stream.Stream;
 /// The base class of commands. A command parses its arguments, calls a service, prints the result
 /// and returns the exit code.
 @Command(mixinStandardHelpOptions = true, footerHeading = "%nExamples:%n")
-public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Configured {
+public abstract class BaseCommand
+        implements Callable<Integer>, StoreOptions.Configured, ClusterOption.Defaulting {
     private @Nullable Terminal terminal;
 
     @Spec protected CommandSpec spec;
@@ -79,6 +82,12 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
     /// Returns whether a store from which the backups have moved would give a wrong result. That is
     /// so for the latest point, which is also the default of the commands that need no target.
     protected boolean needsNewestBackups() {
+        if (spec.commandLine()
+                .getParseResult()
+                .matchedOptionValue("--to-backup", "")
+                .equals(Catalog.LATEST)) {
+            return true;
+        }
         return spec.findOption("--latest") != null
                 && Stream.of(
                                 "--to-revision",
@@ -121,6 +130,18 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
     protected boolean changesState() {
         var dryRun = spec.findOption("--dry-run");
         return dryRun != null && !dryRun.<Boolean>getValue();
+    }
+
+    /// Returns whether this run loses nothing if it selects a cluster that the operator did not
+    /// mean.
+    protected boolean isHarmless() {
+        var dryRun = spec.findOption("--dry-run");
+        return dryRun != null && dryRun.<Boolean>getValue();
+    }
+
+    @Override
+    public final Optional<String> defaultCluster() throws IOException {
+        return isHarmless() ? Optional.of(clusters().onlyName()) : Optional.empty();
     }
 
     /// Returns whether the command stores a spec from the operator, whose settings may be certain

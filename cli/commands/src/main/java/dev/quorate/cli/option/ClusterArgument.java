@@ -8,6 +8,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
+import java.io.IOException;
+
 /// `-c NAME` and its shorthand `NAME`, for the `cluster` commands that have no other argument.
 public final class ClusterArgument {
     @Parameters(paramLabel = "NAME", arity = "0..1", description = "Short for -c NAME.")
@@ -33,8 +35,8 @@ public final class ClusterArgument {
         return shorthand;
     }
 
-    /// Returns the name for a command that changes the cluster, which never uses a default.
-    public String required() {
+    /// See [ClusterOption#required].
+    public String required() throws IOException {
         String name = name();
         return name == null ? option.required() : name;
     }

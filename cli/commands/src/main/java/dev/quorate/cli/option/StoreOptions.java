@@ -8,12 +8,15 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
@@ -29,12 +32,25 @@ public final class StoreOptions {
         StoreAddress configuredStore(@Nullable String cluster) throws IOException;
     }
 
+    /// Turns a path into a `file://` address. A bare name may be a bucket without its `s3://`, so
+    /// it is a path only if that directory exists.
+    public static final class PlainPath implements ITypeConverter<String> {
+        @Override
+        public String convert(String text) {
+            boolean isPath =
+                    text.matches("\\.{0,2}/.*")
+                            || (!text.isEmpty() && Files.isDirectory(Path.of(text)));
+            return isPath ? "file://" + Path.of(text).toAbsolutePath().normalize() : text;
+        }
+    }
+
     @Option(
             names = "--store",
             paramLabel = "ADDRESS",
             description =
-                    "Backup store: file:///DIR or s3://BUCKET/PREFIX (default: the store in the"
-                            + " spec, or the one in the state directory).")
+                    "Backup store: a directory or s3://BUCKET/PREFIX. Default: the store in the"
+                            + " spec, or the one in the state directory.",
+            converter = PlainPath.class)
     @Nullable String store;
 
     @Option(

@@ -53,7 +53,7 @@ public class TargetOptions {
     @Option(
             names = "--to-backup",
             paramLabel = "ID",
-            description = "The backup with this ID or ID prefix.")
+            description = "The backup with this ID or ID prefix, or latest.")
     private @Nullable String backup;
 
     public boolean beforeDelete() {

@@ -56,6 +56,11 @@ public final class RestorePlanCommand extends TargetCommand {
     @Mixin private InPlaceOptions given;
 
     @Override
+    protected boolean isHarmless() {
+        return true;
+    }
+
+    @Override
     public Integer call() throws IOException, InterruptedException {
         rejectOptionsOfOtherDestinations();
         if (inPlace) {

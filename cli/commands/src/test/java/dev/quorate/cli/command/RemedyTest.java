@@ -488,8 +488,7 @@ class RemedyTest {
         assertThat(plan.exit()).as(plan.err()).isEqualTo(6);
         assertThat(plan.err())
                 .contains(
-                        "copy these hosts unchanged from "
-                                + shell.stateRoot().resolve("clusters/dev/cluster.yaml"),
+                        "quorate cluster spec -c dev  # copy these hosts unchanged",
                         "add another host with a new name")
                 .doesNotContain("member remove");
     }
@@ -683,7 +682,9 @@ class RemedyTest {
 
         assertThat(run.exit()).isEqualTo(5);
         assertThat(run.err())
-                .contains("clusters/dev/cluster.yaml", "quorate cluster apply -c dev -f COPY");
+                .contains(
+                        "quorate cluster spec -c dev --to-file dev.new.yaml",
+                        "quorate cluster apply -c dev -f dev.new.yaml");
     }
 
     @Test

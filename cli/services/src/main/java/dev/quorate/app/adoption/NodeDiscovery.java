@@ -331,12 +331,8 @@ public final class NodeDiscovery {
                     ErrorCode.DISCOVERY_FAILED,
                     "%s advertises %s, which is the address of host %s (SSH: %s)"
                             .formatted(after, old.address(), old.name(), before),
-                    Subcommand.CLUSTER_APPLY
-                            .on(cluster)
-                            .with("-f", "FILE")
-                            .comment(
-                                    "if both are the same machine: FILE is a copy of %s with the new SSH host"
-                                            .formatted(state.specFile())));
+                    Remedy.changeSpec(
+                            cluster, "set the new SSH host, if both are the same machine"));
         }
         return AdoptedAccess.host(
                 old.name(), old.address(), found.ssh().map(given -> given.or(known)));

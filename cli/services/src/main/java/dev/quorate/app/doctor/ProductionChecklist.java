@@ -305,9 +305,12 @@ final class ProductionChecklist {
         return Optional.of(
                 item.note(
                         "none, so a lost server cannot be replaced",
-                        editCopy("add to spec.hosts: {name: NAME, address: ADDRESS}")
-                                .then(Subcommand.HOST_TRUST.with("-f", copy()))
-                                .then(applyCopy())));
+                        Remedy.editSpec(name, "add to spec.hosts: {name: NAME, address: ADDRESS}")
+                                .then(Subcommand.HOST_TRUST.with("-f", Remedy.editedSpec(name)))
+                                .then(
+                                        Subcommand.CLUSTER_APPLY
+                                                .on(name)
+                                                .with("-f", Remedy.editedSpec(name)))));
     }
 
     /// @param edit such as `set spec.members: 5`
@@ -317,22 +320,7 @@ final class ProductionChecklist {
             return Remedy.check("in the daemon's --spec file or the chart's values, " + edit)
                     .then(Remedy.restartDaemon("to apply the spec"));
         }
-        return editCopy(edit).then(applyCopy());
-    }
-
-    private Remedy editCopy(String edit) {
-        return Remedy.shell("cp")
-                .with(cluster.state().specFile(), copy())
-                .then(Remedy.check("in %s, %s".formatted(copy(), edit)));
-    }
-
-    private Remedy applyCopy() {
-        return Subcommand.CLUSTER_APPLY.on(name).with("-f", copy());
-    }
-
-    /// `NAME.yaml` may be the operator's own file, which the copy must not replace.
-    private String copy() {
-        return name + ".new.yaml";
+        return Remedy.changeSpec(name, edit);
     }
 
     private record Item(String check, String expected) {

@@ -176,8 +176,7 @@ public final class ScheduleService {
         if (schedule.isEmpty()) {
             throw ErrorCode.NOT_FOUND.error(
                     "the spec of %s has no %s schedule".formatted(cluster.name(), names.get(index)),
-                    Remedy.check("add the schedule to a copy of " + cluster.state().specFile())
-                            .then(Subcommand.CLUSTER_APPLY.on(cluster.name()).with("-f", "COPY")));
+                    Remedy.changeSpec(cluster.name(), "add the schedule"));
         }
         return schedule.get();
     }

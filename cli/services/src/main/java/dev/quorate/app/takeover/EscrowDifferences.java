@@ -81,11 +81,11 @@ record EscrowDifferences(Cluster cluster, ClusterStatus status) {
         for (var member : status.members()) {
             if (member.host().isEmpty()) {
                 warnings.add(
-                        "member %s (%s) is on a host that the spec lacks; add the host to a copy of %s, and run: quorate cluster apply -c %s -f COPY"
+                        "member %s (%s) is on a host that the spec lacks; add the host to the output of `quorate cluster spec -c %s`, and run: quorate cluster apply -c %s -f FILE"
                                 .formatted(
                                         member.label(),
                                         member.peerUrl().orElse("unknown address"),
-                                        cluster.state().specFile(),
+                                        spec.name(),
                                         spec.name()));
             }
         }

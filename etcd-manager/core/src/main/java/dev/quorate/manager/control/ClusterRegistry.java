@@ -51,11 +51,25 @@ import java.util.stream.Stream;
 /// Finds the clusters in a state directory, and creates the record and certificates of new ones.
 /// Bootstrapping the members is a separate operation.
 public final class ClusterRegistry {
-    /// The remedy for a state that has no clusters.
+    /// The remedy for a state that has lost its clusters.
     public static final Remedy RECOVER_MANAGER =
             Subcommand.DR_RECOVER_MANAGER
                     .with("--store", "URL", "--identity", "FILE", "--trust", "FINGERPRINT")
                     .comment("if the manager's state was lost");
+
+    /// The ways to get a cluster into a state that has none. The name stays a placeholder, because
+    /// a name that the operator has given may be that of a lost cluster, which must be recovered.
+    public static final Remedy FIRST_STEPS =
+            Subcommand.CLUSTER_ADOPT
+                    .on("NAME")
+                    .with("--discover")
+                    .comment("back up the etcd on this machine")
+                    .or(
+                            Subcommand.CLUSTER_CREATE
+                                    .on("NAME")
+                                    .with("--local", "3")
+                                    .comment("create a cluster"))
+                    .then(RECOVER_MANAGER);
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterRegistry.class);
 
@@ -81,7 +95,7 @@ public final class ClusterRegistry {
                     "cluster \"%s\" not found in %s"
                             .formatted(name, managerState.stateStore().location("")),
                     managerState.clusters().isEmpty()
-                            ? RECOVER_MANAGER
+                            ? FIRST_STEPS
                             : Subcommand.CLUSTER_LIST.run());
         }
         return connector.open(managerState, known.get());

@@ -44,10 +44,8 @@ public final class AccessDenied {
         return switch (spec) {
             case ManagedSpec _ -> remedy(spec.name());
             case AdoptedSpec _ ->
-                    Remedy.check(
-                                    "set external.auth to a user with the root role in a copy of"
-                                            + " the spec")
-                            .then(Subcommand.CLUSTER_APPLY.on(spec.name()).with("-f", "COPY"));
+                    Remedy.changeSpec(
+                            spec.name(), "set external.auth to a user with the root role");
         };
     }
 

@@ -73,7 +73,7 @@ public sealed interface ProbeResult {
                             .on(spec.name())
                             .with("-f", "COPY")
                             .comment(
-                                    "if a copy of the spec needs other endpoints, TLS files or"
+                                    "the output of cluster spec, with other endpoints, TLS files or"
                                             + " a login"));
         }
 

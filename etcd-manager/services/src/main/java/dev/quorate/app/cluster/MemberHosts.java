@@ -3,7 +3,6 @@ package dev.quorate.app.cluster;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.app.HostInspection;
 import dev.quorate.manager.control.AdoptedCluster;
@@ -178,7 +177,7 @@ public final class MemberHosts {
             throw ErrorCode.USAGE.error(
                     "host \"%s\" is not in the spec of cluster \"%s\""
                             .formatted(host, cluster.name()),
-                    Remedy.check("choose one of the hosts in " + cluster.state().specFile()));
+                    Subcommand.CLUSTER_SPEC.on(cluster.name()).comment("lists the hosts"));
         }
     }
 

@@ -127,7 +127,7 @@ public final class SpecLoader {
         return notApplicable(
                 "cannot switch between a managed and an adopted cluster: %s must %s spec.external"
                         .formatted(file, requirement),
-                Remedy.check("start from a copy of " + cluster.state().specFile()));
+                Subcommand.CLUSTER_SPEC.on(cluster.name()).comment("start from this spec"));
     }
 
     /// Keeps an omitted host in the spec, as draining, until its member has moved.
@@ -159,7 +159,9 @@ public final class SpecLoader {
             throw notApplicable(
                     "%s changes hosts that have members: %s"
                             .formatted(file, String.join(", ", changed)),
-                    Remedy.check("copy these hosts unchanged from " + cluster.state().specFile())
+                    Subcommand.CLUSTER_SPEC
+                            .on(cluster.name())
+                            .comment("copy these hosts unchanged from its output")
                             .then(
                                     Remedy.check(
                                             "to move a member, remove its host from the file and"

@@ -105,9 +105,11 @@ public final class AdoptedSteps {
                 "cannot restore cluster \"%s\" in place: %s"
                         .formatted(cluster.name(), Text.printable(reason)),
                 addHosts(cluster)
-                        .comment(
-                                "adds hosts; while etcd is down, edit `hosts` in "
-                                        + cluster.state().specFile())
+                        .comment("adds hosts")
+                        .or(
+                                Remedy.changeSpec(
+                                        cluster.name(),
+                                        "correct `hosts`; this also works while etcd is down"))
                         .or(Subcommand.DR_RUNBOOK.on(cluster.name()).comment("restore by hand")));
     }
 

@@ -1,6 +1,7 @@
 package dev.quorate.restore.plan;
 
 import dev.quorate.KeyText;
+import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.format.LineageId;
 
 import java.nio.file.Path;
@@ -42,7 +43,7 @@ public sealed interface RestoreTarget {
     default String requested() {
         return switch (this) {
             case Latest _ -> "latest";
-            case Snapshot(var id) -> id;
+            case Snapshot(var id) -> id.equals(Catalog.LATEST) ? "the newest backup" : id;
             case File(var path) -> path.toString();
             case Revision(var revision, var lineage) ->
                     lineage.map(of -> of + "@" + revision).orElse(Long.toString(revision));

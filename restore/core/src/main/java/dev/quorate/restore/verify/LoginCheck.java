@@ -170,9 +170,7 @@ public record LoginCheck(String cluster, AdoptedAccess access) {
     }
 
     private Remedy changeSpec(String change, String chartValues) {
-        Remedy apply =
-                Remedy.check("in a copy of the spec, " + change)
-                        .then(Subcommand.CLUSTER_APPLY.on(cluster).with("-f", "COPY"));
+        Remedy apply = Remedy.changeSpec(cluster, change);
         if (access.statefulSet().isEmpty()) {
             return apply;
         }

@@ -2,6 +2,7 @@ package dev.quorate.app.recovery;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.manager.control.Cluster;
@@ -64,9 +65,12 @@ record Relocation(
             throw ErrorCode.SPEC_INVALID.error(
                     "%s gives the address, ports or data directory of a current host to a different host"
                             .formatted(file),
-                    Remedy.check(
-                            "in %s, copy that host unchanged from %s, or give it another address"
-                                    .formatted(file, cluster.state().specFile())));
+                    Subcommand.CLUSTER_SPEC
+                            .on(cluster.name())
+                            .then(
+                                    Remedy.check(
+                                            "in %s, copy that host unchanged from this output, or give it another address"
+                                                    .formatted(file))));
         }
         return spec;
     }

@@ -50,14 +50,8 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
                                 .formatted(name, external.installation().label()),
                         AdoptedSteps.addHosts(cluster)
                                 .then(
-                                        Subcommand.CLUSTER_APPLY
-                                                .on(name)
-                                                .with("-f", "FILE")
-                                                .comment(
-                                                        "if etcd is down: FILE is a copy of %s with spec.hosts"
-                                                                .formatted(
-                                                                        cluster.state()
-                                                                                .specFile())))
+                                        Remedy.changeSpec(name, "add spec.hosts, if etcd is down")
+                                                .asAlternative())
                                 .then(
                                         Subcommand.DR_RUNBOOK
                                                 .on(name)
