@@ -129,7 +129,7 @@
     @endif
     @if(!waits.isEmpty())
       <details id="waits">
-        <summary>${Text.count(waits.size(), "past wait")} of the daemon</summary>
+        <summary>${Text.count(waits.size(), "period")} in which the daemon only waited</summary>
         @template.history("Wait", waits, Subcommand.CLUSTER_HISTORY.on(entry.name()).with("--waits"))
       </details>
     @endif

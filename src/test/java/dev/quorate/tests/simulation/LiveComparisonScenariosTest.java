@@ -42,7 +42,9 @@ class LiveComparisonScenariosTest {
 
             assertThat(senders).isEmpty();
             assertThat((run.out() + run.err()).replaceAll("\\s+", " "))
-                    .contains("has no later revision; its data was not compared")
+                    .contains(
+                            "has no later revision; only revision numbers were compared, not keys"
+                                    + " or values")
                     .doesNotContain("none:");
         });
     }

@@ -19,6 +19,7 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.ReconcileStatus;
 import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Directories;
 
 import org.junit.jupiter.api.Tag;
@@ -581,6 +582,66 @@ class StatusScenariosTest {
             }
 
             assertThat(story.run("backup status").expect(3).out()).contains("compacted");
+        });
+    }
+
+    @Test
+    void suggestsNoCommandWhileTheDaemonReplacesAMember() throws IOException {
+        Story.playOnServers(
+                1,
+                3,
+                "",
+                story -> {
+                    story.deployment.manager.startDaemon();
+                    story.deployment.pass(5);
+                    story.deployment.wipe(2, false);
+                    story.deployment.pass(2);
+
+                    var screens = new ArrayList<String>();
+                    for (int i = 0; i < 100; i++) {
+                        CommandRun status = story.run("cluster status -o wide");
+                        if (status.exitCode() == 0) {
+                            break;
+                        }
+                        screens.add(status.out() + status.err());
+                        story.deployment.site.pass(Duration.ofMillis(150));
+                    }
+
+                    assertThat(screens)
+                            .anyMatch(screen -> screen.contains("after a grace period"))
+                            .anyMatch(screen ->
+                                    screen.contains("automatic repair, started by daemon"))
+                            .noneMatch(screen ->
+                                    screen.contains("quorate member")
+                                            || screen.contains("quorate cluster"));
+                    story.expect("healthy");
+                });
+    }
+
+    @Test
+    void saysThatTheDataOfBlankServersIsLost() throws IOException {
+        Story.playOnServers(story -> {
+            for (int host = 1; host <= 3; host++) {
+                story.deployment.wipe(host, true);
+            }
+            story.deployment.pass(5);
+
+            assertThat(story.run("cluster status").out())
+                    .contains("all members have lost their data", "reads and writes fail")
+                    .doesNotContain("may still be served");
+
+            var _ = story.deployment.site.hideHost(1);
+            assertThat(story.run("cluster status").out()).doesNotContain("all members have lost");
+        });
+    }
+
+    @Test
+    void mentionsNoRestoreInPlaceForAClusterThatIsOnlyBackedUp() throws IOException {
+        Story.playOnServers(story -> {
+            story.adopt();
+
+            assertThat(story.run("cluster status").out()).doesNotContain("in place");
+            assertThat(story.run("cluster status -o wide").out()).contains("restore in place");
         });
     }
 }

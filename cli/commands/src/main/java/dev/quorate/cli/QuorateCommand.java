@@ -37,7 +37,9 @@ final class QuorateCommand implements Runnable {
     @Option(
             names = {"-v", "--verbose"},
             scope = ScopeType.INHERIT,
-            description = "Show details: the reason for each step, and stack traces for errors.")
+            description =
+                    "Show details: the reason for each step, all notes of a restore, and stack"
+                            + " traces for errors.")
     private boolean verbose;
 
     @Spec private CommandSpec spec;

@@ -1,6 +1,7 @@
 package dev.quorate.restore;
 
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.manager.replace.PlanNote;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.rebuild.RebuildOptions;
@@ -39,29 +40,35 @@ public record RestorePlan(RestorePoint point, RebuildOptions options) {
         return EtcdVersion.reported(reported).orElseGet(() -> EtcdVersion.parse(reported));
     }
 
-    /// Returns the warnings to show before any restore.
-    public List<String> warnings() {
-        var warnings = new ArrayList<>(point.warnings());
+    /// Returns the notes to show before any restore.
+    ///
+    /// @param hasLeases whether the restored data has, or may have, leases
+    public List<PlanNote> notes(boolean hasLeases) {
+        var notes = new ArrayList<>(PlanNote.ofAll(point.warnings()));
+        // Without an identity, the plan's contents or the restore's error ask for one.
         base().encryption()
                 .ifPresent(seal ->
-                        warnings.add(
-                                "The backup is encrypted for %s. Restoring it requires --recovery-kit FILE or --identity FILE."
-                                        .formatted(String.join(", ", seal.recipients()))));
-        switch (options.bump()) {
-            case RevisionBump.To(var served) ->
-                    warnings.add(
-                            "The revision is bumped to %d and older revisions are marked compacted, so watchers relist."
-                                    .formatted(served));
-            case RevisionBump.None(var reason) ->
-                    warnings.add("Revisions are not bumped " + reason + ".");
-        }
-        warnings.add(
-                options.historyKept()
-                        ? "History is preserved: older revisions stay readable, and etcd starts"
-                                + " more slowly."
-                        : "History is dropped: only the restored revision is readable.");
-        warnings.add("Lease TTLs restart. Unknown TTLs default to 1h.");
-        return warnings;
+                        notes.add(
+                                PlanNote.routine(
+                                        "The backup is encrypted for %s. Restoring it requires --recovery-kit FILE or --identity FILE."
+                                                .formatted(String.join(", ", seal.recipients())))));
+        notes.add(
+                switch (options.bump()) {
+                    case RevisionBump.To(var served) ->
+                            PlanNote.routine(
+                                    "The revision is bumped to %d and older revisions are marked compacted, so watchers relist."
+                                            .formatted(served));
+                    case RevisionBump.None(var reason) ->
+                            PlanNote.of("Revisions are not bumped " + reason + ".");
+                });
+        notes.add(
+                PlanNote.routine(
+                        options.historyKept()
+                                ? "History is preserved: older revisions stay readable, and etcd"
+                                        + " starts more slowly."
+                                : "History is dropped: only the restored revision is readable."));
+        notes.add(new PlanNote("Lease TTLs restart. Unknown TTLs default to 1h.", !hasLeases));
+        return notes;
     }
 
     /// Returns the additional warnings for a restore into a new cluster.
@@ -74,7 +81,6 @@ public record RestorePlan(RestorePoint point, RebuildOptions options) {
                     "The cluster gets new CAs: clients need the new CA certificate and a new client"
                             + " certificate.");
         }
-
         return warnings;
     }
 }

@@ -30,6 +30,7 @@ import dev.quorate.manager.replace.DataReport;
 import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.replace.InPlaceHosts;
 import dev.quorate.manager.replace.Phase;
+import dev.quorate.manager.replace.PlanNote;
 import dev.quorate.manager.replace.Prerequisite;
 import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.replace.RunningMembers;
@@ -179,7 +180,7 @@ public final class NodeDriver implements InPlaceDriver {
                         ? "The Kubernetes API is unavailable for a minute or two. The kubelet on"
                                 + " each control plane node is restarted; workloads keep running."
                         : "Quorate stops and starts only etcd, not its clients.");
-        notes.add(slowestTiming().note(nodes.usable().size()));
+
         new OwnerCommands(nodes).stopApi().ifPresent(notes::add);
         // The preflight decides about members that reject Quorate.
         if (view.membership().isEmpty()
@@ -217,7 +218,10 @@ public final class NodeDriver implements InPlaceDriver {
         var request =
                 new Intent.Restore(
                         incarnation, nodes.usable().stream().map(Nodes::placement).toList());
-        return new Layout(request, omitted, remaining(request, Phase.STAGE), notes);
+        var all = new ArrayList<>(PlanNote.ofAll(notes));
+        // The estimate includes this time.
+        all.add(PlanNote.routine(slowestTiming().note(nodes.usable().size())));
+        return new Layout(request, omitted, remaining(request, Phase.STAGE), all);
     }
 
     @Override

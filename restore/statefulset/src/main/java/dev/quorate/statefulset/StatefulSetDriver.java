@@ -27,6 +27,7 @@ import dev.quorate.manager.replace.DataReport.Activity;
 import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.replace.InPlaceHosts;
 import dev.quorate.manager.replace.Phase;
+import dev.quorate.manager.replace.PlanNote;
 import dev.quorate.manager.replace.Prerequisite;
 import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.replace.RunningMembers;
@@ -329,7 +330,8 @@ public final class StatefulSetDriver implements InPlaceDriver {
                                     Text.count(request.placements().size(), "member")));
             consequences.add(InPlaceHosts.RISK);
         }
-        return new Layout(request, omitted, remaining(request, Phase.STAGE), consequences);
+        return new Layout(
+                request, omitted, remaining(request, Phase.STAGE), PlanNote.ofAll(consequences));
     }
 
     /// Repeats the checks, and returns the StatefulSet's resource version.

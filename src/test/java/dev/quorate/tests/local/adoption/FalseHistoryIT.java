@@ -216,7 +216,9 @@ class FalseHistoryIT {
             long last = prod.put("later", "value");
             prod.awaitArchived(last);
             assertThat(text(quorate.succeed("restore", "plan", "-c", "prod", "--latest", decrypt)))
-                    .contains("unconfirmed", "its data was not compared");
+                    .contains(
+                            "from the archive alone",
+                            "only revision numbers were compared, not keys or values");
             etcd.etcdctl("compaction", "--physical", Long.toString(last));
             assertThat(text(quorate.run("backup", "now", "-c", "prod").expect(3)))
                     .contains("the archive differs from a snapshot");
@@ -266,7 +268,7 @@ class FalseHistoryIT {
                                             "--to-revision=" + (matched - 1),
                                             "--yes")))
                     .contains("segment")
-                    .doesNotContain("unconfirmed");
+                    .doesNotContain("from the archive alone");
 
             quorate.succeed("backup", "now", "-c", "prod");
             assertThat(prod.conditions()).contains("ArchiveMismatch");

@@ -76,4 +76,28 @@ class MassDeletionExitIT {
             run("backup verify --all").expect(0);
         }
     }
+
+    @Test
+    void findsADeletionAfterTheBackupThatTheSearchSuggests() throws Exception {
+        try (var etcd =
+                UnmanagedEtcd.start("3.6.16", directory.resolve("etcd"), 1, Transport.PLAIN)) {
+            for (int i = 0; i < 12; i++) {
+                etcd.etcdctl("put", "old/" + i, "value");
+            }
+            var _ = new AdoptedEtcd(quorate, etcd, directory);
+            run("backup now").expect(0);
+            etcd.etcdctl("del", "--prefix", "old/");
+
+            assertThat(text(run("backup log --deleted old/").expect(0)))
+                    .contains(
+                            "No deletions found",
+                            "revision 14 was not searched",
+                            "quorate backup now -c prod");
+            assertThat(text(run("backup now").expect(3))).contains("suspect");
+
+            assertThat(text(run("backup log --deleted old/").expect(0)))
+                    .contains("12 deletions under old/", "--to-revision 13")
+                    .doesNotContain("not searched", "unknown");
+        }
+    }
 }

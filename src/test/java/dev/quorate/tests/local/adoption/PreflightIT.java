@@ -42,7 +42,7 @@ class PreflightIT {
     void leavesAnInstallationThatOnlyBacksUpHealthy() throws Exception {
         try (var etcd = UnmanagedEtcd.start(VERSION, directory, 1, UnmanagedEtcd.Transport.PLAIN)) {
             var cluster = new AdoptedEtcd(quorate, etcd, directory);
-            assertThat(cluster.status().out())
+            assertThat(cluster.status("-o", "wide").out())
                     .as("the spec has changed since the adoption")
                     .contains("restore in place: not checked yet");
 
@@ -50,8 +50,9 @@ class PreflightIT {
 
             AdoptedEtcd.await(
                     "the daemon's preflight",
-                    () -> cluster.status().out(),
+                    () -> cluster.status("-o", "wide").out(),
                     text -> text.contains("restore in place: not set up (checked "));
+            assertThat(cluster.status().out()).doesNotContain("restore in place");
             JsonNode status = cluster.status("-o", "json").json();
             assertThat(status.at("/protection/restoreInPlace/configured").asBoolean(true))
                     .isFalse();

@@ -28,7 +28,8 @@ public record RevisionRange(
         return text(first, last);
     }
 
-    public String textWithLineage() {
-        return text() + " of lineage " + lineage;
+    /// Names the lineage only if there are several.
+    public String text(boolean severalLineages) {
+        return severalLineages ? text() + " of lineage " + lineage : text();
     }
 }

@@ -38,6 +38,11 @@ public record HistoryQuery(
         return new HistoryQuery(keys, firstRevision, lastRevision, since, until, values, true);
     }
 
+    /// Returns whether no change after this part of the history can match the query.
+    public boolean endsWithin(TimelinePart range) {
+        return lastRevision <= range.last() || until.isBefore(range.notAfter());
+    }
+
     boolean hasNoTimeFilter() {
         return since.equals(Instant.MIN) && until.equals(Instant.MAX);
     }

@@ -6,6 +6,9 @@ import java.io.IOException;
 
 /// Receives the key history as it is read.
 public interface HistoryVisitor {
+    /// Receives the whole timeline before any change.
+    default void start(Timeline timeline) {}
+
     /// Starts a lineage.
     void startLineage(LineageHistory startLineage) throws IOException;
 

@@ -52,6 +52,7 @@ public record KeyHistory(
         // After a change of keys, only a part of the history can be opened.
         var readable =
                 catalog.withSegments(catalog.segments().stream().filter(log::decryptable).toList());
+        visitor.start(timeline);
         for (var chapter : timeline.lineageHistories()) {
             var wanted = chapter.ranges().stream().filter(query::overlaps).toList();
             if (!wanted.isEmpty()) {

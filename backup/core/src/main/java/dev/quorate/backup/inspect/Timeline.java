@@ -103,8 +103,11 @@ public record Timeline(List<LineageHistory> lineageHistories) {
             List<LineageManifest> manifests,
             VerifyingKey trusted,
             Instant now) {
+        // A snapshot that has lost most of its keys is suspect, and also shows their deletion.
         var bases =
-                backups.backups().stream().filter(backup -> backup.selectable(trusted)).toList();
+                backups.backups().stream()
+                        .filter(backup -> backup.canBeBase(trusted) && !backup.lostHistory())
+                        .toList();
         var runs = log.runs();
         var lineages = new TreeSet<LineageId>();
         bases.forEach(base -> lineages.add(base.lineage()));

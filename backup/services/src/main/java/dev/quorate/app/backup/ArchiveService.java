@@ -135,8 +135,7 @@ public final class ArchiveService {
                 rolledBack);
     }
 
-    private static Optional<ClusterView> observe(Cluster cluster)
-            throws IOException, InterruptedException {
+    static Optional<ClusterView> observe(Cluster cluster) throws IOException, InterruptedException {
         try {
             return Optional.of(cluster.observe(PROBE_TIMEOUT));
         } catch (OperatorException _) {

@@ -310,6 +310,11 @@ public sealed class BackupScope implements AutoCloseable {
         return repository.catalog();
     }
 
+    /// Returns whether the backups have several lineages. Otherwise, output need not name one.
+    public boolean hasSeveralLineages() throws IOException {
+        return catalog().backups().stream().map(Backup::lineage).distinct().count() > 1;
+    }
+
     /// Returns the backup with this ID or ID prefix; see [Catalog#find].
     public Backup find(String id) throws IOException {
         return signer.isPresent() ? catalog().find(id, signer.get()) : catalog().find(id);

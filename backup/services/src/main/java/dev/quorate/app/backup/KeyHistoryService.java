@@ -2,13 +2,17 @@ package dev.quorate.app.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
+import dev.quorate.Subcommand;
+import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.HistoryVisitor;
 import dev.quorate.backup.inspect.MassDeletionDetector;
 import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.inspect.TimelinePart;
 import dev.quorate.backup.inspect.TimelinePart.Missing;
+import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.spec.ClusterSpec;
 
 import java.io.IOException;
@@ -27,11 +31,13 @@ public final class KeyHistoryService {
     ///
     /// @param omitted the number of smaller bursts beyond the limit
     /// @param newest the newest part of the history; later changes were not searched
+    /// @param severalLineages whether a revision alone may be ambiguous
     public record Deletions(
             List<DeletionBurst> items,
             long omitted,
             List<HistoryEntry.UnknownChanges> gaps,
-            @JsonIgnore Optional<TimelinePart> newest) {}
+            @JsonIgnore Optional<TimelinePart> newest,
+            @JsonIgnore boolean severalLineages) {}
 
     /// Streams the matching changes to a visitor, and returns the newest part of the history.
     public Optional<TimelinePart> read(
@@ -66,7 +72,55 @@ public final class KeyHistoryService {
                         .toList(),
                 detector.omitted(),
                 detector.missing().stream().map(HistoryEntry::of).toList(),
-                newest(timeline));
+                newest(timeline),
+                severalLineages);
+    }
+
+    /// Says where the searched history ends, and warns if the query asks for later changes that the
+    /// cluster has or may have.
+    ///
+    /// @param newest the newest part of the history; empty if the backups have no change
+    public void reportEnd(
+            HistoryQuery query, Optional<TimelinePart> newest, ProgressListener progress)
+            throws IOException, InterruptedException {
+        long last = newest.map(TimelinePart::last).orElse(1L);
+        String end =
+                newest.map(part ->
+                                "History ends at revision %d (%s)"
+                                        .formatted(last, Text.time(part.notAfter())))
+                        .orElse("The backups contain no changes");
+        if (newest.filter(query::endsWithin).isPresent()) {
+            progress.note(end);
+            return;
+        }
+        Optional<ClusterView> view = Optional.empty();
+        if (scope.clusterExists()) {
+            view = ArchiveService.observe(scope.cluster().orElseThrow());
+        }
+        long running = view.map(ClusterView::revision).orElse(0L);
+        // A member without quorum may lag behind the others.
+        if (running <= last && view.filter(seen -> seen.quorum().held()).isEmpty()) {
+            progress.note(end + "; it is unknown whether the cluster has changed since");
+            return;
+        }
+        progress.note(end);
+        if (running == last) {
+            return;
+        }
+        if (running > last) {
+            progress.warning(
+                    "the running cluster is ahead of the backups: %s not searched"
+                            .formatted(
+                                    RevisionRange.text(last + 1, running)
+                                            + (running == last + 1 ? " was" : " were")));
+        } else {
+            progress.warning(
+                    "the running cluster is at revision %d, so it was rolled back or re-created; its changes since then were not searched"
+                            .formatted(running));
+        }
+        if (scope.isConfiguredStore()) {
+            progress.next(Subcommand.BACKUP_NOW.on(scope.name()).comment("then search again"));
+        }
     }
 
     private Timeline search(HistoryQuery query, HistoryVisitor visitor, ProgressListener progress)

@@ -3,6 +3,7 @@ package dev.quorate.cli.backup;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.KeyHistoryService;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.TimelinePart;
@@ -31,8 +32,8 @@ import java.util.stream.Stream;
         description = {
             "Show the history of keys, or find when keys were deleted",
             "Includes compacted revisions. Reads the archive, and snapshots where the archive has a"
-                + " gap. Missing revisions are marked MISSING and cause exit code 3. Non-printable"
-                + " bytes are shown as \\xNN."
+                + " gap. Missing revisions are marked MISSING and cause exit code 3. Warns if the"
+                + " running cluster has later changes. Non-printable bytes are shown as \\xNN."
         },
         footer = {
             "  quorate backup log -c prod --prefix /registry/secrets/ --since now-2h",
@@ -99,12 +100,10 @@ public final class BackupLogCommand extends RepositoryCommand {
         var terminal = terminal();
         try (var scope = openHistory()) {
             var view = KeyEventView.of(terminal, output.format, lines, values);
+            KeyHistoryService service = services().keyHistory(scope);
             Optional<TimelinePart> newest;
             try {
-                newest =
-                        services()
-                                .keyHistory(scope)
-                                .read(values ? query.withValues() : query, view, terminal);
+                newest = service.read(values ? query.withValues() : query, view, terminal);
             } catch (OperatorException | IOException e) {
                 if (!view.documentStarted()) {
                     throw e;
@@ -116,7 +115,7 @@ public final class BackupLogCommand extends RepositoryCommand {
             if (view.changes() == 0) {
                 terminal.note("No changes found for %s.".formatted(selected.text()));
             }
-            newest.map(KeyEventView::historyEnd).ifPresent(terminal::note);
+            service.reportEnd(query, newest, terminal);
             if (view.gaps() > 0) {
                 terminal.warning("the history has " + Text.count(view.gaps(), "gap"));
             }

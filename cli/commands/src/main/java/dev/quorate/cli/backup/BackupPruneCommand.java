@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Removes expired backups and archive segments.
 @Command(
@@ -157,11 +158,20 @@ public final class BackupPruneCommand extends RepositoryCommand {
                     verdict.reason());
         }
         (table.isEmpty() ? List.of("No backups found.") : table.lines()).forEach(terminal::note);
+        boolean several =
+                Stream.concat(
+                                        details.backups().verdicts().stream()
+                                                .map(verdict -> details.backup(verdict).lineage()),
+                                        details.log().lineages().stream()
+                                                .map(archive -> archive.lineage()))
+                                .distinct()
+                                .count()
+                        > 1;
         for (var lineage : details.log().lineages()) {
             terminal.note(
-                    "Archive of lineage %s: keep %s, remove %d (%s): %s"
+                    "Archive%s: keep %s, remove %d (%s): %s"
                             .formatted(
-                                    lineage.lineage(),
+                                    several ? " of lineage " + lineage.lineage() : "",
                                     Text.count(lineage.kept(), "segment"),
                                     lineage.removed().size(),
                                     Text.size(lineage.removedBytes()),
@@ -178,7 +188,7 @@ public final class BackupPruneCommand extends RepositoryCommand {
         for (var lost : plan.lost()) {
             terminal.warning(
                     "%s would be lost from the spec's recovery window"
-                            .formatted(lost.textWithLineage()));
+                            .formatted(lost.text(several)));
         }
     }
 

@@ -8,6 +8,7 @@ import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.option.ContentOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.cli.output.Format;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -53,8 +54,10 @@ public final class BackupShowCommand extends RepositoryCommand {
             Optional<LineageOrigin> origin = service.restoredFrom(backup);
             // The manifest is printed even if the snapshot turns out to be unreadable.
             if (!output.format.document()) {
-                BackupView.lines(backup).forEach(terminal::data);
-                origin.map(BackupView::restoredFrom).ifPresent(terminal::data);
+                boolean withLineage = output.format == Format.WIDE || scope.hasSeveralLineages();
+                BackupView.lines(backup, withLineage).forEach(terminal::data);
+                origin.map(from -> BackupView.restoredFrom(from, withLineage))
+                        .ifPresent(terminal::data);
             }
             Optional<BackupContents> contents;
             try {

@@ -14,11 +14,13 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.LatestDrill;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.cli.output.Format;
 import dev.quorate.cli.output.Table;
 
 import picocli.CommandLine.Command;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -150,11 +152,19 @@ public final class BackupStatusCommand extends RepositoryCommand {
     }
 
     private void printWindow(WindowInfo window) {
-        var table =
-                new Table("FIRST REV", "LAST REV", "CONFIRMED", "UNTIL", "SNAPSHOTS", "LINEAGE");
+
         var several =
                 window.items().stream().map(item -> item.revisions().lineage()).distinct().count()
                         > 1;
+        boolean withLineage =
+                several || !window.branches().isEmpty() || output.format == Format.WIDE;
+        var headings =
+                new ArrayList<>(
+                        List.of("FIRST REV", "LAST REV", "CONFIRMED", "UNTIL", "SNAPSHOTS"));
+        if (withLineage) {
+            headings.add("LINEAGE");
+        }
+        var table = new Table(headings.toArray(String[]::new));
         Optional<WindowInfo.Item> latest =
                 window.items().stream()
                         .filter(range ->
@@ -164,13 +174,18 @@ public final class BackupStatusCommand extends RepositoryCommand {
                         .max(Comparator.comparingLong(range -> range.revisions().last()));
         for (var range : window.items()) {
             LineageId lineage = range.revisions().lineage();
-            table.row(
-                    Long.toString(range.revisions().first()),
-                    Long.toString(range.revisions().last()),
-                    Long.toString(range.confirmedRevision()),
-                    Text.time(range.until()),
-                    Integer.toString(range.snapshots().size()),
-                    lineage + (latest.equals(Optional.of(range)) ? " (latest)" : ""));
+            var cells =
+                    new ArrayList<>(
+                            List.of(
+                                    Long.toString(range.revisions().first()),
+                                    Long.toString(range.revisions().last()),
+                                    Long.toString(range.confirmedRevision()),
+                                    Text.time(range.until()),
+                                    Integer.toString(range.snapshots().size())));
+            if (withLineage) {
+                cells.add(lineage + (latest.equals(Optional.of(range)) ? " (latest)" : ""));
+            }
+            table.row(cells.toArray(String[]::new));
         }
         terminal().data(table, "No restorable revisions found.");
         if (!window.branches().isEmpty()) {

@@ -107,11 +107,15 @@ public final class BackupVerifyCommand extends RepositoryCommand {
                     all || share != null
                             ? service.verifyRepository(percent, requested, terminal())
                             : service.verifyBackup(id, requested, terminal());
+            // Only a finding names revisions.
+            boolean severalLineages =
+                    (!result.report().ok() || !result.pendingRevisions().isEmpty())
+                            && scope.hasSeveralLineages();
             terminal()
                     .print(
                             result,
                             output.format,
-                            _ -> print(result, scope.name(), scope.verified()));
+                            _ -> print(result, scope.name(), scope.verified(), severalLineages));
             var cluster = scope.cluster();
             if (!result.report().ok() && cluster.isPresent() && cluster.get().state().writable()) {
                 services().inventory(cluster.get()).refresh(scope.address(), terminal());
@@ -131,7 +135,11 @@ public final class BackupVerifyCommand extends RepositoryCommand {
         return report.unread().any() ? Failure.STORE_UNREACHABLE.exitCode() : ExitCode.DONE;
     }
 
-    private void print(VerifyService.Result result, String cluster, boolean verified) {
+    private void print(
+            VerifyService.Result result,
+            String cluster,
+            boolean verified,
+            boolean severalLineages) {
         var terminal = terminal();
         var report = result.report();
         var table = new Table("ID", "REVISION", "LEVEL", "RESULT");
@@ -168,12 +176,13 @@ public final class BackupVerifyCommand extends RepositoryCommand {
             MissingRange.revisionsOf(problem.affected())
                     .forEach(lost ->
                             terminal.note(
-                                    "  %s cannot be restored".formatted(lost.textWithLineage())));
+                                    "  %s cannot be restored"
+                                            .formatted(lost.text(severalLineages))));
         }
         for (var pending : result.pendingRevisions()) {
             terminal.warning(
                     "%s cannot be restored until the base snapshot is uploaded"
-                            .formatted(pending.textWithLineage()));
+                            .formatted(pending.text(severalLineages)));
             suggest(Subcommand.BACKUP_STATUS.on(cluster));
         }
         if (report.ok()) {

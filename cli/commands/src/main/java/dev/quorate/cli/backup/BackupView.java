@@ -117,7 +117,7 @@ public final class BackupView {
     }
 
     /// Returns all metadata of a backup, one field per line.
-    static List<String> lines(BackupInfo backup) {
+    static List<String> lines(BackupInfo backup, boolean withLineage) {
         var manifest = backup.source().manifest();
         var lines = new ArrayList<String>();
         lines.add(field("Backup", backup.id()));
@@ -128,7 +128,9 @@ public final class BackupView {
                                 ? backup.cluster()
                                 : "%s (ID %s)"
                                         .formatted(backup.cluster(), backup.checks().clusterId())));
-        lines.add(field("Lineage", backup.lineage().text()));
+        if (withLineage) {
+            lines.add(field("Lineage", backup.lineage().text()));
+        }
         lines.add(
                 backup.imported()
                         ? field(
@@ -152,14 +154,7 @@ public final class BackupView {
                 backup.origin().compactRevision() < 0
                         ? "never compacted"
                         : "compacted at " + backup.origin().compactRevision();
-        lines.add(
-                field(
-                        "Revision",
-                        "%d (minimum required %d), %s"
-                                .formatted(
-                                        backup.origin().revision(),
-                                        backup.checks().barrierRevision(),
-                                        compacted)));
+        lines.add(field("Revision", backup.origin().revision() + ", " + compacted));
         backup.encryption()
                 .ifPresent(age ->
                         lines.add(field("Encrypted", "to " + String.join(", ", age.recipients()))));
@@ -213,14 +208,17 @@ public final class BackupView {
     }
 
     /// Returns a line with a label and an aligned value.
-    static String restoredFrom(LineageOrigin origin) {
+    static String restoredFrom(LineageOrigin origin, boolean withLineage) {
         if (origin.lineage().imported()) {
             return field("Restored", "from a snapshot file at revision " + origin.revision());
         }
         return field(
                 "Restored",
-                "from cluster %s at revision %d (lineage %s)"
-                        .formatted(origin.cluster(), origin.revision(), origin.lineage()));
+                "from cluster %s at revision %d%s"
+                        .formatted(
+                                origin.cluster(),
+                                origin.revision(),
+                                withLineage ? " (lineage %s)".formatted(origin.lineage()) : ""));
     }
 
     public static String field(String label, String value) {

@@ -75,7 +75,7 @@ final class DeletionSearch {
         String none =
                 "No deletions found for %s.".formatted(new KeyScope.Prefix(deleted.bytes()).text());
         terminal.print(found, format, _ -> terminal.data(MassDeletionView.table(found), none));
-        found.newest().map(KeyEventView::historyEnd).ifPresent(terminal::note);
+        history.reportEnd(query, found.newest(), terminal);
         if (!format.document()) {
             MassDeletionView.notes(found).forEach(terminal::note);
             terminal.next(MassDeletionView.undo(found, cluster, options));

@@ -6,8 +6,8 @@ import dev.quorate.app.backup.HistoryEntry;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.inspect.HistoryVisitor;
 import dev.quorate.backup.inspect.KeyEvent;
+import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.inspect.Timeline.LineageHistory;
-import dev.quorate.backup.inspect.TimelinePart;
 import dev.quorate.backup.inspect.TimelinePart.Missing;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.DocumentStream;
@@ -83,12 +83,6 @@ public abstract sealed class KeyEventView implements HistoryVisitor {
         return false;
     }
 
-    /// Describes where the history ends. Later changes are unknown.
-    static String historyEnd(TimelinePart newest) {
-        return "History ends at revision %d (%s)"
-                .formatted(newest.last(), Text.time(newest.notAfter()));
-    }
-
     private static String origin(LineageHistory chapter) {
         return chapter.origin()
                 .map(from ->
@@ -101,6 +95,7 @@ public abstract sealed class KeyEventView implements HistoryVisitor {
         private final RowStream rows;
         private final boolean wide;
         private final boolean values;
+        private boolean severalLineages;
 
         Rows(Terminal terminal, boolean wide, boolean values) {
             super(terminal);
@@ -119,7 +114,15 @@ public abstract sealed class KeyEventView implements HistoryVisitor {
         }
 
         @Override
+        public void start(Timeline timeline) {
+            severalLineages = timeline.lineageHistories().size() > 1;
+        }
+
+        @Override
         public void startLineage(LineageHistory chapter) {
+            if (!severalLineages && !wide) {
+                return;
+            }
             row(
                     Long.toString(chapter.ranges().getFirst().first()),
                     "",
@@ -194,7 +197,9 @@ public abstract sealed class KeyEventView implements HistoryVisitor {
 
         @Override
         void end() {
-            rows.end();
+            if (changes() + gaps() > 0) {
+                rows.end();
+            }
         }
     }
 

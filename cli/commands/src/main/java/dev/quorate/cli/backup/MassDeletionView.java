@@ -43,7 +43,7 @@ final class MassDeletionView {
             notes.add(
                     "warning: cannot search %s: %s"
                             .formatted(
-                                    revisions.textWithLineage(),
+                                    revisions.text(found.severalLineages()),
                                     Text.printable(String.join("; ", gap.reasons()))));
         }
         if (found.omitted() > 0) {

@@ -23,7 +23,8 @@ import java.util.List;
         description = {
             "Show the operations and events of a cluster",
             "Lists, oldest first, what each operation changed, with its user and result, and the"
-                + " pauses, maintenance and refusals. The table leaves out the daemon's past waits."
+                + " pauses, maintenance and refusals. The table leaves out the periods in which the"
+                + " daemon only waited."
         },
         footer = {"  quorate cluster history -c prod", "  quorate cluster history -c prod --steps"})
 public final class ClusterHistoryCommand extends BaseCommand {
@@ -31,7 +32,9 @@ public final class ClusterHistoryCommand extends BaseCommand {
     @Option(names = "--steps", description = "Show each step of each operation, with its reason.")
     private boolean steps;
 
-    @Option(names = "--waits", description = "Also list the daemon's past waits.")
+    @Option(
+            names = "--waits",
+            description = "Also list the periods in which the daemon only waited.")
     private boolean waits;
 
     @Mixin private ClusterArgument option;
@@ -70,8 +73,8 @@ public final class ClusterHistoryCommand extends BaseCommand {
         terminal.data(table, "No operations found.");
         if (shown.size() < items.size()) {
             terminal.data(
-                    "Not shown: %s of the daemon (--waits)."
-                            .formatted(Text.count(items.size() - shown.size(), "past wait")));
+                    "Not shown: %s in which the daemon only waited and changed nothing (--waits)."
+                            .formatted(Text.count(items.size() - shown.size(), "period")));
         }
     }
 

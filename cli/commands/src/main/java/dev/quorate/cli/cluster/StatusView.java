@@ -16,6 +16,7 @@ import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.cli.cluster.StatusScreen.Rank;
 import dev.quorate.cli.command.Environment;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.value.StoreAddressParser;
 import dev.quorate.restore.drill.RestoreReadiness;
 
@@ -151,10 +152,16 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                             : "only if the backup store returns: ";
         }
         screen.add(Rank.CONTEXT, "Recovery", proviso + recovery(recovery));
-        screen.add(
-                recovery.readiness().isEmpty() ? Rank.BACKGROUND : Rank.NOTE,
-                "Preflight",
-                readiness(recovery));
+        boolean restoresInPlace =
+                recovery.readiness()
+                        .map(RestoreReadiness::configured)
+                        .orElse(status.spec().can(Capability.REPLACE_DATA));
+        if (restoresInPlace || wide) {
+            screen.add(
+                    recovery.readiness().isEmpty() ? Rank.BACKGROUND : Rank.NOTE,
+                    "Preflight",
+                    readiness(recovery));
+        }
         archiving(recovery).ifPresent(text -> screen.add(Rank.NOTE, "Archiving", text));
         if (wide) {
             screen.add(

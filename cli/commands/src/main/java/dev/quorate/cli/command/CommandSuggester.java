@@ -94,6 +94,7 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
         List<String> words = wordsWithout(REPLACED.contains(name) ? Set.of(name) : Set.of());
         // A command has one target.
         if (name.equals("--to-revision")) {
+            words = wordsWithout(Set.of("--to-time", "--before-delete", "--deleted-before"));
             words.remove("--latest");
         }
         // One reason covers all overrides.
@@ -109,6 +110,11 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
     public boolean offers(List<String> added) {
         OptionSpec found = commandLine.getCommandSpec().findOption(added.getFirst());
         if (found == null) {
+            return false;
+        }
+        // The target that has failed may be the start of a comparison.
+        if (added.getFirst().equals("--to-revision")
+                && commandLine.getParseResult().hasMatchedOption("--from-time")) {
             return false;
         }
         // Each safety check has its own override.

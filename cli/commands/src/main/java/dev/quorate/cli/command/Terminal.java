@@ -213,9 +213,13 @@ public final class Terminal implements ProgressListener {
 
     @Override
     public OperationListener steps() {
+        return new StepProgress(this, verbose(), environment.terminal());
+    }
+
+    /// Returns whether `-v` was given.
+    public boolean verbose() {
         var verbose = commandLine.getCommandSpec().findOption("--verbose");
-        return new StepProgress(
-                this, verbose != null && verbose.<Boolean>getValue(), environment.terminal());
+        return verbose != null && verbose.<Boolean>getValue();
     }
 
     @Override

@@ -99,11 +99,7 @@ public final class KubeDeletedCommand extends BaseCommand {
             if (found.routine() > 0) {
                 terminal.note(Text.count(found.routine(), "routine deletion") + " not shown.");
             }
-            found.newest()
-                    .ifPresent(end ->
-                            terminal.note(
-                                    "History ends at revision %d (%s)"
-                                            .formatted(end.last(), Text.time(end.notAfter()))));
+            services().keyHistory(scope).reportEnd(query, found.newest(), terminal);
             found.warnings().forEach(terminal::warning);
             for (var gap : found.gaps()) {
                 terminal.warning(

@@ -140,6 +140,12 @@ public final class DrDrillCommand extends BaseCommand {
             } catch (OperatorException | IOException failed) {
                 throw new AfterOutputException(failed);
             }
+            if (scope.cluster().isEmpty()) {
+                terminal()
+                        .note(
+                                "This drill is not recorded, because this machine does not manage"
+                                        + " the cluster.");
+            }
             var unreadable = drill.kubernetes().isPresent() && advise(drill, scope);
             if (!drill.passed()) {
                 return Failure.MISMATCH.exitCode();
@@ -177,12 +183,14 @@ public final class DrDrillCommand extends BaseCommand {
     }
 
     /// Suggests what to do about Kubernetes objects, and returns whether any is undecodable.
-    private boolean advise(DrillRecord drill, BackupScope scope) {
+    private boolean advise(DrillRecord drill, BackupScope scope) throws IOException {
         var found = drill.kubernetes().orElseThrow();
         List<String> options =
                 Stream.concat(
                                 Stream.of(
-                                        "--to-revision", drill.lineage() + "@" + drill.revision()),
+                                        "--to-revision",
+                                        (scope.hasSeveralLineages() ? drill.lineage() + "@" : "")
+                                                + drill.revision()),
                                 Stream.of(
                                                 store.arguments(),
                                                 trust.arguments(),

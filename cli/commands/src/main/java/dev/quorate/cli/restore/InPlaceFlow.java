@@ -61,7 +61,7 @@ final class InPlaceFlow extends InPlaceOptions {
             printDryRun(run, plan, output.format, terminal, terminal::note);
             return ExitCode.DONE;
         }
-        lines(plan).forEach(terminal::note);
+        lines(plan, terminal.verbose()).forEach(terminal::note);
         run.requireConsent();
         String consequence =
                 (plan.resumed() && plan.discards().isEmpty()
@@ -87,7 +87,7 @@ final class InPlaceFlow extends InPlaceOptions {
             Terminal terminal,
             Consumer<String> details) {
         if (!format.document()) {
-            lines(plan).forEach(details);
+            lines(plan, terminal.verbose()).forEach(details);
         }
         run.requireConsent();
         if (format.document()) {
@@ -132,7 +132,7 @@ final class InPlaceFlow extends InPlaceOptions {
         return lines;
     }
 
-    private static List<String> lines(InPlacePlan plan) {
+    private static List<String> lines(InPlacePlan plan, boolean verbose) {
         var lines = new ArrayList<>(dataLoss(plan));
         plan.fromCluster()
                 .ifPresent(name -> lines.add(field("Source", "the backups of cluster " + name)));
@@ -162,7 +162,7 @@ final class InPlaceFlow extends InPlaceOptions {
         }
         plan.restore()
                 .ifPresentOrElse(
-                        restore -> RestoreView.planAfterLoss(restore).forEach(lines::add),
+                        restore -> RestoreView.planAfterLoss(restore, verbose).forEach(lines::add),
                         () ->
                                 lines.add(
                                         field(
@@ -179,7 +179,7 @@ final class InPlaceFlow extends InPlaceOptions {
             plan.estimate().ifPresent(estimate -> lines.add(RestoreView.estimate(estimate, true)));
         }
 
-        plan.notes().forEach(note -> lines.add(field("Note", note)));
+        lines.addAll(RestoreView.notes(plan.notes(), verbose));
         lines.add(
                 field(
                         "Members",

@@ -109,7 +109,7 @@ record KeyRestoreView(Terminal terminal, Format format) {
                     "%s encrypted by Kubernetes. The API servers need the original encryption key."
                             .formatted(Text.count(diff.encrypted(), "value is", "values are")));
         }
-        if (plan.writes() > 0) {
+        if (plan.writes() > 0 && terminal.verbose()) {
             field("Note", "Restored keys get new revisions, and watchers see them as new changes.");
         }
     }

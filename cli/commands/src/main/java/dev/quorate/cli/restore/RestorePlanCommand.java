@@ -119,7 +119,8 @@ public final class RestorePlanCommand extends TargetCommand {
                             preview,
                             given.output.format,
                             _ -> {
-                                RestoreView.plan(preview).forEach(terminal::data);
+                                RestoreView.plan(preview, terminal.verbose())
+                                        .forEach(terminal::data);
                                 terminal.next(next);
                             });
                 }

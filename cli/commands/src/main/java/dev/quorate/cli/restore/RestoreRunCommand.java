@@ -86,7 +86,7 @@ public final class RestoreRunCommand extends TargetCommand {
             var plan = service.plan(request, change.lockTimeout(), terminal);
             var preview = plan.preview();
             if (!change.dryRun || !output.format.document()) {
-                RestoreView.plan(preview).forEach(terminal::note);
+                RestoreView.plan(preview, terminal.verbose()).forEach(terminal::note);
             }
             List<SpecDiff.Change> weakenings = service.weakenings(plan);
             if (change.dryRun) {

@@ -10,6 +10,7 @@ import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreResult;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.cli.command.Terminal;
+import dev.quorate.manager.replace.PlanNote;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
@@ -28,10 +29,10 @@ final class RestoreView {
 
     private RestoreView() {}
 
-    static List<String> plan(RestorePreview.Reachable preview) {
+    static List<String> plan(RestorePreview.Reachable preview, boolean verbose) {
         var lines = new ArrayList<String>();
         lines.add(field(DATA_LOSS, loss(preview)));
-        lines.addAll(planAfterLoss(preview));
+        lines.addAll(planAfterLoss(preview, verbose));
         return lines;
     }
 
@@ -42,7 +43,7 @@ final class RestoreView {
         return preview.lost().text();
     }
 
-    static List<String> planAfterLoss(RestorePreview.Reachable preview) {
+    static List<String> planAfterLoss(RestorePreview.Reachable preview, boolean verbose) {
         var point = preview.inputs().plan().point();
 
         var lines = new ArrayList<String>();
@@ -71,8 +72,15 @@ final class RestoreView {
             lines.add(field(label, difference.toString()));
             label = "";
         }
-        preview.caveats().forEach(caveat -> lines.add(field("Note", caveat)));
+        lines.addAll(notes(preview.caveats(), verbose));
         return lines;
+    }
+
+    static List<String> notes(List<PlanNote> notes, boolean verbose) {
+        return notes.stream()
+                .filter(note -> verbose || !note.routine())
+                .map(note -> field("Note", note.text()))
+                .toList();
     }
 
     /// Returns the lines that follow the summary of a completed restore.

@@ -94,8 +94,6 @@ class BackupVerifyCommandTest {
                 spool.resolve("pending-snapshot"), "00000000000000c1-aa\n1\n1\ncompacted\n");
 
         assertThat(verify())
-                .contains(
-                        "revision 2 of lineage 00000000000000c1-aa cannot be restored until",
-                        "quorate backup status -c dev");
+                .contains("revision 2 cannot be restored until", "quorate backup status -c dev");
     }
 }

@@ -59,7 +59,7 @@ class BackupViewTest {
                 var scope = BackupScope.openConfigured(Stores::open, cluster)) {
             var info = BackupInfo.of(backup, scope);
 
-            assertThat(BackupView.lines(info))
+            assertThat(BackupView.lines(info, false))
                     .contains(
                             "Verified   %s at 2026-03-01T00:00:00Z".formatted(level.text()),
                             "Evidence   " + line);

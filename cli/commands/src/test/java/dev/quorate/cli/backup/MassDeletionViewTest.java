@@ -34,7 +34,7 @@ class MassDeletionViewTest {
                         true);
         var items =
                 List.of(DeletionBurst.of(burst, "dev", clusterExists, onServers, false, List.of()));
-        var found = new KeyHistoryService.Deletions(items, 0, List.of(), Optional.empty());
+        var found = new KeyHistoryService.Deletions(items, 0, List.of(), Optional.empty(), false);
         return Stream.concat(
                         MassDeletionView.notes(found).stream(),
                         MassDeletionView.undo(found, "dev", List.of()).lines().stream())

@@ -68,7 +68,10 @@ class ClusterHistoryTest {
         }
 
         assertThat(shell.run("cluster", "history", "dev").out())
-                .contains("Z  replaced dev-3 with dev-4 (repair)", "still waiting", "1 past wait")
+                .contains(
+                        "Z  replaced dev-3 with dev-4 (repair)",
+                        "still waiting",
+                        "1 period in which the daemon only waited")
                 .doesNotContain("grace period");
         assertThat(shell.run("cluster", "history", "dev", "--waits").out())
                 .contains("grace period");

@@ -252,7 +252,9 @@ final class ProductionChecklist {
                 LatestBackup.in(cluster.state(), cluster.backupStore()).isEmpty()
                         ? Subcommand.BACKUP_NOW.on(name)
                         : Remedy.NONE;
-        return item.note("no drill has passed", backup.then(Subcommand.DR_DRILL.on(name)));
+        return item.note(
+                "no drill has passed; drills on other machines are not recorded",
+                backup.then(Subcommand.DR_DRILL.on(name)));
     }
 
     private CheckResult scheduledDrills() throws IOException {

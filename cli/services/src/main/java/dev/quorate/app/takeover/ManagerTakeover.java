@@ -399,7 +399,8 @@ public final class ManagerTakeover {
         }
         return claims.publish(cluster)
                 .map(problem ->
-                        "the backup store accepts the earlier manager until this one reaches it: "
+                        "cannot record the takeover in the backup store, so the earlier manager"
+                                + " could still delete backups: "
                                 + problem);
     }
 

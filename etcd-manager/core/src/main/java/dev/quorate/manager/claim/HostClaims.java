@@ -36,7 +36,7 @@ public record HostClaims(List<HostSpec> targets, Tokens access, FanOut fanOut) {
 
         /// Describes a failure of [HostClaims#claim].
         public String unclaimed() {
-            return "host %s accepts the earlier manager until this one reaches it: %s"
+            return "cannot record the takeover on host %s, so the earlier manager could still change that host: %s"
                     .formatted(host, problem.orElseThrow());
         }
     }

@@ -33,6 +33,7 @@ import dev.quorate.manager.replace.DataReport.Stage;
 import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.replace.InPlaceHosts;
 import dev.quorate.manager.replace.Phase;
+import dev.quorate.manager.replace.PlanNote;
 import dev.quorate.manager.replace.Prerequisite;
 import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.replace.RunningMembers;
@@ -316,7 +317,7 @@ public final class ManagedDriver implements InPlaceDriver {
                 request,
                 hosts.unfencedNames(),
                 steps(preview),
-                hosts.notes(request.placements(), unfinished));
+                PlanNote.ofAll(hosts.notes(request.placements(), unfinished)));
     }
 
     @Override

@@ -128,6 +128,12 @@ public final class FailureClassifier {
                 : classify(log);
     }
 
+    /// Returns whether the start guard has refused a member whose data or record is gone.
+    public static boolean refusesLostMember(MemberFailure failure) {
+        return failure.evidence().startsWith(REFUSED + "DATA_LOST")
+                || failure.evidence().startsWith(REFUSED + "RECORD_MISSING");
+    }
+
     private static boolean isSevere(String line) {
         return ERROR.matcher(line).lookingAt() || FATAL.matcher(line).lookingAt();
     }

@@ -168,6 +168,14 @@ public record ClusterView(
         return Optional.empty();
     }
 
+    /// Returns whether every host of a managed cluster was inspected, and has neither a member
+    /// record, data nor an etcd.
+    public boolean allHostsEmpty() {
+        return !adopted()
+                && !hosts.isEmpty()
+                && hosts.stream().allMatch(host -> host.isEmpty() && !host.anyEtcdResponds());
+    }
+
     public Optional<HostView> host(String name) {
         return hosts.stream().filter(seen -> seen.spec().name().equals(name)).findFirst();
     }

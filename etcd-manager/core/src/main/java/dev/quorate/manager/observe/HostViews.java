@@ -1,5 +1,6 @@
 package dev.quorate.manager.observe;
 
+import dev.quorate.manager.host.FailureClassifier;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.HostFacts.MemberProcess;
 import dev.quorate.manager.host.MemberFailure;
@@ -127,7 +128,12 @@ public final class HostViews {
                                     case STARTED, JOINED -> true;
                                 })
                         .orElse(facts.data() == HostFacts.Data.PRESENT);
-        if (!begun && failure.cause() != MemberFailure.Cause.REFUSED) {
+        // The start guard can miss only the data or the record of a member that has had them.
+        boolean refusedThisMember =
+                failure.cause() == MemberFailure.Cause.REFUSED
+                        && (facts.memberRecord().isEmpty()
+                                || !FailureClassifier.refusesLostMember(failure));
+        if (!begun && !refusedThisMember) {
             return Optional.empty();
         }
         return exitCause(failure);

@@ -29,7 +29,7 @@ public interface InPlaceDriver extends AutoCloseable {
             Intent.Restore request,
             List<String> unreachable,
             List<String> steps,
-            List<String> notes) {}
+            List<PlanNote> notes) {}
 
     /// Records a replacement that the installation itself keeps track of, before anything is
     /// planned.

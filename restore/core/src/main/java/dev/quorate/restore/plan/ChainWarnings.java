@@ -127,7 +127,7 @@ final class ChainWarnings {
                             + " HashKV sample contradicts them.");
         } else if (confirmed < chain.revision()) {
             warnings.add(
-                    "The changes after revision %d are unconfirmed: no later snapshot has been compared with them."
+                    "The changes after revision %d come from the archive alone: no later snapshot has been compared with them, so an archiving error would go unnoticed."
                             .formatted(confirmed));
         }
     }

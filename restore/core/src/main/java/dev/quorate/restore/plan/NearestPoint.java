@@ -19,11 +19,15 @@ public record NearestPoint(LineageId lineage, long revision, Optional<Instant> a
     ///
     /// @param several whether another lineage may have the same revision number
     String asOption(boolean several) {
-        return "--to-revision %s%d%s"
+        return "--to-revision %s%s"
                 .formatted(
-                        several ? lineage + "@" : "",
-                        revision,
+                        asTarget(several),
                         at.map(time -> " (%s)".formatted(time.truncatedTo(ChronoUnit.MILLIS)))
                                 .orElse(""));
+    }
+
+    /// Formats the point as the value of `--to-revision`.
+    String asTarget(boolean several) {
+        return (several ? lineage + "@" : "") + revision;
     }
 }

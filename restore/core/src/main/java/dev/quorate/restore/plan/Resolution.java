@@ -102,7 +102,16 @@ public sealed interface Resolution {
                             : Remedy.check(
                                     "restore the nearest available point with "
                                             + String.join(" or ", nearest));
-            return code == ErrorCode.ARCHIVE_MISMATCH ? remedy.then(ALLOW_MISMATCH) : remedy;
+            if (code == ErrorCode.ARCHIVE_MISMATCH) {
+                return remedy.then(ALLOW_MISMATCH);
+            }
+            if (before.isEmpty() || !CAUSED_BY_ABSENCE.contains(code)) {
+                return remedy;
+            }
+            return remedy.or(
+                    Remedy.repeat()
+                            .with("--to-revision", before.get().asTarget(several))
+                            .comment("run this for the last point before the target"));
         }
 
         /// Returns a command for each history, and the one that ends the refusal without a restore.

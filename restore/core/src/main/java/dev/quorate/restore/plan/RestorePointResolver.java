@@ -264,13 +264,20 @@ public record RestorePointResolver(
                 new DeleteSearch(catalog, log, bases).find(target.key(), limit.orElse(Instant.MAX));
         var until = limit.map(time -> " before " + Text.exactTime(time)).orElse("");
         if (found.isEmpty()) {
+            Optional<Range> outrun = outrunRange(target);
             return new Unreachable(
                     Failure.TARGET_UNREACHABLE,
                     ErrorCode.NO_SUCH_DELETE,
-                    "no deletion of key '%s'%s found in the backups"
-                            .formatted(KeyText.of(target.key()), until),
+                    "no deletion of key '%s'%s found in the backups%s"
+                            .formatted(
+                                    KeyText.of(target.key()),
+                                    until,
+                                    outrun.map(range ->
+                                                    "; they end at revision %d, and the running cluster's later changes were not searched"
+                                                            .formatted(range.last()))
+                                            .orElse("")),
                     catalog,
-                    Optional.empty(),
+                    outrun.map(NearestPoint::endOf),
                     Optional.empty());
         }
         return switch (found.get()) {
@@ -305,15 +312,21 @@ public record RestorePointResolver(
                                         .map(TimeExplanation::between)
                                         .map(when -> ", " + when)
                                         .orElse("")));
-        var newest = catalog.newestRange().orElseThrow();
-        if (target.before().filter(time -> newest.until().isAfter(time.at())).isEmpty()) {
-            live.filter(now -> now.revision() > newest.last())
-                    .ifPresent(now ->
-                            explanation.add(
-                                    "The key may have been deleted again in revisions %d to %d, which are not archived yet."
-                                            .formatted(newest.last() + 1, now.revision())));
-        }
+        outrunRange(target)
+                .ifPresent(newest ->
+                        explanation.add(
+                                "The key may have been deleted again in revisions %d to %d, which are not archived yet."
+                                        .formatted(
+                                                newest.last() + 1, live.orElseThrow().revision())));
         return explanation;
+    }
+
+    /// Returns the newest range if the running cluster has later changes that may be the deletion.
+    private Optional<Range> outrunRange(RestoreTarget.BeforeDelete target) {
+        return catalog.newestRange()
+                .filter(newest ->
+                        target.before().filter(time -> newest.until().isAfter(time.at())).isEmpty())
+                .filter(newest -> live.filter(now -> now.revision() > newest.last()).isPresent());
     }
 
     private static ErrorCode outside(boolean inGap) {

@@ -73,6 +73,7 @@ public final class KubeDeletionService {
         var detector = new IncidentDetector(decoder);
         var newest = history.read(query.withValues(), detector, progress);
         var toEnd = query.until().equals(Instant.MAX) && query.lastRevision() == Long.MAX_VALUE;
+        boolean severalLineages = !detector.incidents().isEmpty() && scope.hasSeveralLineages();
         var later = new HashSet<ObjectSelection>();
         var items = new ArrayList<Incident>();
         for (var incident : detector.incidents().reversed()) {
@@ -90,7 +91,9 @@ public final class KubeDeletionService {
             if (!latest) {
                 restore =
                         restore.with(
-                                "--to-revision", first.lineage() + "@" + (first.revision() - 1));
+                                "--to-revision",
+                                (severalLineages ? first.lineage() + "@" : "")
+                                        + (first.revision() - 1));
             }
             items.addFirst(
                     new Incident(

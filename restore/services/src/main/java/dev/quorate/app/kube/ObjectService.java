@@ -156,13 +156,8 @@ public final class ObjectService {
             BackupScope scope, HistoryQuery query, ProgressListener progress)
             throws IOException, InterruptedException {
         var history = new History();
-        histories
-                .apply(scope)
-                .read(query.withValues(), history, progress)
-                .ifPresent(newest ->
-                        progress.note(
-                                "History ends at revision %d (%s)"
-                                        .formatted(newest.last(), Text.time(newest.notAfter()))));
+        KeyHistoryService keys = histories.apply(scope);
+        keys.reportEnd(query, keys.read(query.withValues(), history, progress), progress);
         return history.report();
     }
 

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.manager.plan.model.Intent.Placement;
+import dev.quorate.manager.replace.PlanNote;
 
 import java.time.Duration;
 import java.util.List;
@@ -36,7 +37,7 @@ public record InPlacePlan(
         List<Placement> members,
         List<String> unreachableHosts,
         List<String> steps,
-        List<String> notes,
+        List<PlanNote> notes,
         Optional<RestorePreview.Reachable> restore,
         Optional<RestorePreview.Estimate> estimate,
         @JsonIgnore Duration planning,

@@ -22,6 +22,7 @@ import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.DataReplacementPlanner;
 import dev.quorate.manager.replace.DataReport;
 import dev.quorate.manager.replace.InPlaceDriver;
+import dev.quorate.manager.replace.PlanNote;
 import dev.quorate.manager.replace.SourceChoice.Wanted;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord;
@@ -320,7 +321,7 @@ public final class InPlacePlanner implements Closeable {
                         : cluster.layout(version, registry, view);
         var notes = new ArrayList<>(choice.notes(cluster.handle()));
         notes.addAll(new InPlaceNotes(cluster).onOtherCluster(source));
-        notes.addAll(layout.notes());
+
         safeguards.v2Check().unchecked().ifPresent(notes::add);
         notes.addAll(cluster.specChanges(version, installer));
         try {
@@ -335,6 +336,12 @@ public final class InPlacePlanner implements Closeable {
 
         notes.addAll(cluster.files().plan(FileRebuild.DataTime.at(dataTime(request, data))));
         new InPlaceNotes(cluster).onLastReplacement(request, data, report).ifPresent(notes::add);
+
+        var allNotes = new ArrayList<>(layout.notes());
+        allNotes.addAll(PlanNote.ofAll(notes));
+        if (data.named().isEmpty()) {
+            allNotes.add(PlanNote.routine("Watchers must relist, and lease TTLs restart."));
+        }
 
         ReplacementWork work = work(request, data, layout);
         Duration planning = commandTime.elapsed();
@@ -353,7 +360,7 @@ public final class InPlacePlanner implements Closeable {
                 layout.request().placements(),
                 layout.unreachable(),
                 layout.steps(),
-                notes,
+                allNotes,
                 data.named().isPresent() ? Optional.of(preview) : Optional.empty(),
                 Optional.of(preview.estimate()),
                 planning,

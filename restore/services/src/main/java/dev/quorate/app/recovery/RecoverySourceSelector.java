@@ -130,7 +130,7 @@ record RecoverySourceSelector(
                                 .formatted(Text.count(spooled, "archive segment")));
             }
             notes.addAll(selected.get().source().notes());
-            notes.add("Watchers must relist, and lease TTLs restart.");
+
             return notes;
         }
 

@@ -11,6 +11,7 @@ import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.DataReplacementPlanner;
 import dev.quorate.manager.replace.DataReport;
 import dev.quorate.manager.replace.Phase;
+import dev.quorate.manager.replace.PlanNote;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.InPlace;
 import dev.quorate.manager.state.ClusterRecord.Request;
@@ -84,7 +85,7 @@ record Resumption(InPlaceCluster cluster, ClusterBinaries binaries, Stopwatch co
                 request.placements(),
                 List.of(),
                 cluster.driver().remaining(request, next),
-                notes,
+                PlanNote.ofAll(notes),
                 Optional.empty(),
                 Optional.empty(),
                 commandTime.elapsed(),

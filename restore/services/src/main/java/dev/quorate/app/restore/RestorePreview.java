@@ -11,6 +11,7 @@ import dev.quorate.Text;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
+import dev.quorate.manager.replace.PlanNote;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
@@ -47,7 +48,7 @@ public sealed interface RestorePreview {
             Optional<RestoreContents> contents,
             Lost lost,
             List<String> explanation,
-            @JsonProperty("notes") List<String> caveats,
+            @JsonProperty("notes") List<PlanNote> caveats,
             List<SpecDiff.Change> differences,
             Nearest nearest,
             @JsonIgnore Inputs inputs)
@@ -206,7 +207,8 @@ public sealed interface RestorePreview {
             boolean dataCompared,
             boolean clusterDiffers,
             List<LineageId> laterLineages) {
-        private static final String NOT_COMPARED = "; its data was not compared";
+        private static final String NOT_COMPARED =
+                "; only revision numbers were compared, not keys or values";
 
         static Lost of(RestorePoint point, Agreement cluster) {
             var lost = point.lost();

@@ -1,8 +1,9 @@
 package dev.quorate.app.restore;
 
+import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.replace.PlanNote;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.RestoreRates.BackupKind;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rebuild.RevisionBump;
@@ -61,25 +62,39 @@ public record RestoreRequest(
         return noBump ? RevisionBump.disabled() : RevisionBump.beyond(highestRevision);
     }
 
-    List<String> caveats(RestorePreview.Inputs inputs) {
-        RestorePlan plan = inputs.plan();
-        var caveats = new ArrayList<>(plan.warnings());
+    List<PlanNote> caveats(RestorePreview.Inputs inputs) {
+        var caveats = new ArrayList<>(inputs.plan().notes(mayHaveLeases(inputs)));
         if (destination instanceof NewCluster cluster) {
-            caveats.addAll(plan.clusterWarnings(cluster.caDirectory().isEmpty()));
+            caveats.addAll(
+                    PlanNote.ofAll(inputs.plan().clusterWarnings(cluster.caDirectory().isEmpty())));
             List<String> recipients =
                     inputs.spec().map(spec -> spec.backup().recipients()).orElse(List.of());
             if (!recipients.isEmpty()) {
+                // The plan lists every difference from a known source.
                 caveats.add(
-                        "The new cluster's backups are encrypted for %s."
-                                .formatted(String.join(", ", recipients)));
+                        new PlanNote(
+                                "The new cluster's backups are encrypted for %s."
+                                        .formatted(String.join(", ", recipients)),
+                                inputs.source().isPresent()));
             }
             if (inputs.source().isEmpty() && !(target instanceof RestoreTarget.File)) {
                 caveats.add(
-                        "The source's settings are not inherited: the store has no trusted copy of"
-                                + " its spec.");
+                        PlanNote.of(
+                                "The source's settings are not inherited: the store has no trusted"
+                                        + " copy of its spec."));
             }
         }
         return caveats;
+    }
+
+    /// Judges by the snapshot unless the data was inspected. The result of a restore names every
+    /// lease whose TTL is unknown.
+    private static boolean mayHaveLeases(RestorePreview.Inputs inputs) {
+        if (inputs.contents().isPresent()) {
+            return inputs.contents().get().leases() > 0;
+        }
+        Manifest base = inputs.plan().base();
+        return !base.keyspace().keysWithoutLease().equals(Optional.of(base.keys()));
     }
 
     /// The work of a restore in place that a new cluster does not need, for the estimate.

@@ -256,7 +256,7 @@ public record Incident(
                                                     "members still serve")));
         }
         if (view.answers().isEmpty()
-                && view.hosts().stream().anyMatch(HostView::owned)
+                && (view.hosts().stream().anyMatch(HostView::owned) || view.allHostsEmpty())
                 && view.hosts().stream().allMatch(host -> host.reachable() && !host.running())) {
             return "reads and writes fail: no member is running";
         }

@@ -11,6 +11,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.state.ClusterRecord;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -39,7 +40,7 @@ final class AvailabilityRules {
                                                     "etcd answers, but Quorate cannot use it: "
                                                             + refusal.reason()));
                     case NO_RESPONSE ->
-                            Optional.of(Condition.of(Reason.UNREACHABLE, silence(view)));
+                            Optional.of(Condition.of(Reason.UNREACHABLE, silence(facts)));
                     case NO_MEMBER_LIST -> Optional.of(Condition.of(Reason.UNREACHABLE, NO_LIST));
                     case QUORUM_LOST ->
                             Optional.of(
@@ -57,7 +58,12 @@ final class AvailabilityRules {
         return view.membership().isEmpty() ? NO_LIST : "quorum is lost";
     }
 
-    private static String silence(ClusterView view) {
+    private static String silence(ClusterFacts facts) {
+        ClusterView view = facts.view();
+        if (view.allHostsEmpty() && facts.record().state() == ClusterRecord.State.ACTIVE) {
+            return "all members have lost their data: every host is reachable, but has no etcd"
+                    + " data";
+        }
         if (view.hosts().stream().anyMatch(HostView::superseded)) {
             return "no restored member is responding";
         }

@@ -22,7 +22,9 @@ import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.Quorum;
 import dev.quorate.manager.spec.value.ClusterId;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ReconcileStatus;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -53,6 +55,9 @@ public final class StatusRules {
 
     private static final Set<Reason> UNOBSERVED =
             EnumSet.of(Reason.MANAGER_STARVED, Reason.MANAGER_REPLACED, Reason.STATE_OUTDATED);
+
+    /// During a longer grace period, as for a lost host, the operator can still help.
+    private static final Duration REPAIR_IMMINENT = Duration.ofSeconds(30);
 
     private StatusRules() {}
 
@@ -106,7 +111,7 @@ public final class StatusRules {
     /// @param store the address of the configured backup store
     public static ClusterStatus status(ClusterFacts facts, StoreAddress store) {
         ClusterView view = facts.view();
-        List<Condition> conditions = conditions(facts);
+        List<Condition> conditions = withoutCompetingRemedies(facts, conditions(facts));
         List<Incident> incidents =
                 Incident.of(
                         conditions,
@@ -173,6 +178,38 @@ public final class StatusRules {
                                         .orElse(Remedy.NONE),
                                 conditions)
                         .ifAny());
+    }
+
+    /// Withholds the commands for the members while the daemon repairs them. Notifications keep
+    /// those commands, because they are read later.
+    private static List<Condition> withoutCompetingRemedies(
+            ClusterFacts facts, List<Condition> conditions) {
+        if (!daemonRepairs(facts.manager(), facts.now())) {
+            return conditions;
+        }
+        return conditions.stream()
+                .map(each ->
+                        each.type() == Condition.Type.REDUNDANCY
+                                ? each.withRemedy(Remedy.NONE)
+                                : each)
+                .toList();
+    }
+
+    /// Returns whether the daemon changes the members, or is about to, and has refused nothing.
+    private static boolean daemonRepairs(ClusterFacts.ManagerFacts manager, Instant now) {
+        List<ReconcileStatus> decisions =
+                manager.decision().stream().flatMap(ReconcileStatus::all).toList();
+        if (manager.daemonState() != ClusterFacts.DaemonState.RUNNING
+                || decisions.stream()
+                        .anyMatch(each -> each.kind() == ReconcileStatus.Kind.REFUSED)) {
+            return false;
+        }
+        if (manager.operation().isPresent()) {
+            return manager.operation().get().yields();
+        }
+        return decisions.stream()
+                .flatMap(each -> each.until().stream())
+                .anyMatch(end -> Duration.between(now, end).abs().compareTo(REPAIR_IMMINENT) < 0);
     }
 
     /// Adds the steps that release blocked pods, which no worse fault may hide.

@@ -147,7 +147,8 @@ record Restores(HistoryWorld world, BackupStore store, StoredHistory history) {
             return new Restored(
                     point.revision(),
                     keys(file),
-                    point.warnings().stream().anyMatch(warning -> warning.contains("unconfirmed")));
+                    point.warnings().stream()
+                            .anyMatch(warning -> warning.contains("from the archive alone")));
         } finally {
             Files.deleteIfExists(file);
         }
