@@ -73,7 +73,13 @@ class FreshInstallationIT {
                         "the backups of cluster prod");
         assertServes(fresh, "old");
         secondMachine.succeed("cluster", "status", "-c", "new");
-        secondMachine.succeed("restore", "undo", "-c", "new", "--confirm", "new");
+        secondMachine.succeed(
+                "restore",
+                "undo",
+                "--recovery-kit",
+                directory.resolve("new.kit").toString(),
+                "--confirm",
+                "new");
         assertThat(etcdctl(fresh, "get config")).isEmpty();
 
         reinstall(fresh);
