@@ -201,4 +201,37 @@ class CronScenariosTest {
                             .contains("weakens the protection");
                 });
     }
+
+    @Test
+    void failedRetentionStillLetsTheSecondaryStoreCatchUp() throws IOException {
+        Story.playAdopted(
+                InstallationKind.STATEFULSET,
+                story -> {
+                    Path secondary =
+                            Files.createDirectory(story.deployment.root.resolve("secondary"));
+                    CronJob job =
+                            CronJob.of(
+                                    story,
+                                    "secondary: {store: \"file://%s\"}".formatted(secondary));
+                    // Nothing is pruned under a spec that weakens the protection.
+                    Files.writeString(
+                            job.spec(),
+                            Files.readString(job.spec()).replaceFirst(" *encryption: .*\n", ""));
+                    skipHours(story, 6);
+
+                    assertThat(job.runPod().expect(1).err()).contains("the retention has failed");
+                    assertThat(secondary.resolve("prod")).isNotEmptyDirectory();
+                });
+    }
+
+    @Test
+    void specWithoutRetentionIsReported() throws IOException {
+        Story.playAdopted(
+                InstallationKind.STATEFULSET,
+                story -> {
+                    CronJob job = CronJob.of(story, "snapshots: {enabled: false}");
+
+                    assertThat(job.runPod().expect(3).err()).contains("no backup is ever pruned");
+                });
+    }
 }

@@ -99,17 +99,29 @@ class SearchCoverageScenariosTest {
     }
 
     @Test
-    void deletionThatIsInNoBackupGetsTheCommandForTheLatestPoint() throws IOException {
+    void deletionThatIsInNoBackupGetsANewBackupAndNoRollback() throws IOException {
         Story.play(story -> {
-            long latest = story.run("backup now -o json").json().path("revision").asLong();
-            story.deployment.pass(3);
+            story.backUp();
 
             CommandRun refused = story.run("restore plan --before-delete none").expect(8);
 
             assertThat(refused.err())
-                    .containsIgnoringWhitespaces("later changes were not searched");
-            assertThat(follow(story, refused).expect(0).out())
-                    .contains("Target     revision " + latest);
+                    .containsIgnoringWhitespaces(
+                            "later changes were not searched", "quorate backup now")
+                    .doesNotContain("--to-revision");
+        });
+    }
+
+    @Test
+    void restoreInPlaceOfTheLatestBackupGetsTheCommandWithItsId() throws IOException {
+        Story.play(story -> {
+            String byId = story.backUp();
+
+            CommandRun refused = story.run("restore run --in-place --to-backup latest").expect(2);
+
+            assertThat(refused.err())
+                    .contains(byId.replaceFirst(".*--to-backup", "--to-backup"))
+                    .doesNotContain("--to-backup latest");
         });
     }
 }

@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -145,12 +146,12 @@ class FirstGuessTest {
     @ParameterizedTest
     @MethodSource("habits")
     void habitIsNoCommandAndLeadsToNoDestructiveRun(String habit) {
-        RemedyStep ours = CommandGuess.HABITS.get(habit).steps().getFirst();
+        RemedyStep ours = Objects.requireNonNull(CommandGuess.HABITS.get(habit)).steps().getFirst();
         run(habit).expectRefusal(2, "next:  " + ours.text());
 
         CommandSpec command = ROOT;
         for (String word : ours.command().orElseThrow().split(" ")) {
-            command = command.subcommands().get(word).getCommandSpec();
+            command = Objects.requireNonNull(command.subcommands().get(word)).getCommandSpec();
         }
         if (!ours.arguments().contains("--dry-run")) {
             assertThat(CommandGuess.forTypo(command.parent(), command.name())).contains(command);

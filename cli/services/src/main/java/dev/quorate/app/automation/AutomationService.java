@@ -21,6 +21,7 @@ import dev.quorate.app.cluster.IncompleteLifecycle;
 import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.recovery.SplitBrainService;
 import dev.quorate.app.status.FactReader;
+import dev.quorate.backup.repository.Escrow;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.status.SpoolState;
@@ -55,6 +56,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -294,6 +296,18 @@ public final class AutomationService {
         } catch (OperatorException | IOException e) {
             LOG.atDebug().log("cannot record the escrow's failure", e);
         }
+    }
+
+    /// Like [#updateEscrow], but returns the problems, even if the last attempt had them too.
+    List<Problem> updateEscrowNow(StoredClusterState state)
+            throws IOException, InterruptedException {
+        var problems = new ArrayList<Problem>();
+        var _ = escrows.retry(state);
+        if (!directory.spec(state).backup().escrow().isEmpty()) {
+            Escrow.failure(state).ifPresent(problems::add);
+        }
+        problems.addAll(escrows.markFormerStores(state));
+        return problems;
     }
 
     /// See [Jobs#recordRecipients]. A failure is logged.

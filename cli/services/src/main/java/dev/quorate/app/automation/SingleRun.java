@@ -2,6 +2,7 @@ package dev.quorate.app.automation;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Problem;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.app.Caller;
@@ -25,6 +26,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /// Does the daemon's backup work once, for cron. It repairs nothing and archives nothing.
 ///
@@ -118,7 +120,7 @@ public final class SingleRun {
                                 "no snapshot was taken, because its schedule is paused",
                                 Subcommand.BACKUP_SCHEDULE_RESUME.on(name).with("snapshot")));
             } else {
-                runJobs(cluster, caller, done, warnings);
+                return runJobs(cluster, caller, done, warnings);
             }
             return new Result(name, done, warnings, Optional.empty());
         } catch (IOException | OperatorException failed) {
@@ -132,39 +134,61 @@ public final class SingleRun {
         return schedule.isPresent() && schedule.get().pauseState().pause().isPresent();
     }
 
-    private void runJobs(Cluster cluster, Caller caller, List<String> done, List<Finding> warnings)
+    private Result runJobs(
+            Cluster cluster, Caller caller, List<String> done, List<Finding> warnings)
             throws IOException, InterruptedException {
         jobs.resumeAtLastBackup(cluster);
         for (String problem : automation.saveControlPlaneFiles(cluster)) {
             warnings.add(new Finding(problem, Subcommand.CLUSTER_STATUS.on(cluster.name())));
         }
-        record(jobs.runNow(cluster, JobType.SNAPSHOT, caller.user()), done, warnings);
+        var _ = record(jobs.runNow(cluster, JobType.SNAPSHOT, caller.user()), done, warnings);
+        var failed = new ArrayList<JobRun>();
         for (JobType type : List.of(JobType.VERIFICATION, JobType.RETENTION)) {
             Optional<JobRun> run = jobs.runDue(cluster, type, caller.user());
-            if (run.isPresent()) {
-                record(run.get(), done, warnings);
+            if (run.isPresent() && !record(run.get(), done, warnings)) {
+                failed.add(run.get());
             }
         }
+        if (jobs.schedule(cluster.state(), JobType.RETENTION).isEmpty()) {
+            warnings.add(
+                    new Finding(
+                            "no backup is ever pruned, because the spec disables both snapshots and"
+                                    + " the archive",
+                            Remedy.check("give spec.backup.snapshots the times of the cron job")));
+        }
         jobs.scan(cluster);
-        automation.updateEscrow(cluster.state());
+        for (Problem problem : automation.updateEscrowNow(cluster.state())) {
+            warnings.add(new Finding(problem.text(), Subcommand.CLUSTER_STATUS.on(cluster.name())));
+        }
         Optional<StoreAddress> secondary = cluster.spec().backup().secondary();
         if (secondary.isPresent()) {
             copy(cluster, secondary.get(), done, warnings);
         }
+        return new Result(cluster.name(), done, warnings, failure(failed));
     }
 
-    private static void record(JobRun run, List<String> done, List<Finding> warnings) {
+    /// Adds a run to the result, unless it has failed.
+    private static boolean record(JobRun run, List<String> done, List<Finding> warnings) {
         String text = "%s: %s".formatted(run.kind(), run.message());
         if (run.hasWarnings()) {
-            warnings.add(new Finding(text, run.remedy()));
-        } else if (run.result().equals(JobRun.SUCCEEDED)) {
-            done.add(text);
-        } else {
-            throw ErrorCode.FAILED.error(
-                    "the %s has failed: %s".formatted(run.kind(), run.message()),
-                    "The snapshot of this run was stored.",
-                    run.remedy());
+            return warnings.add(new Finding(text, run.remedy()));
         }
+        return run.result().equals(JobRun.SUCCEEDED) && done.add(text);
+    }
+
+    private static Optional<OperatorException> failure(List<JobRun> failed) {
+        if (failed.isEmpty()) {
+            return Optional.empty();
+        }
+        String causes =
+                failed.stream()
+                        .map(run -> "the %s has failed: %s".formatted(run.kind(), run.message()))
+                        .collect(Collectors.joining("; "));
+        return Optional.of(
+                ErrorCode.FAILED.error(
+                        causes,
+                        "The snapshot of this run was stored.",
+                        failed.getFirst().remedy()));
     }
 
     private void copy(

@@ -83,6 +83,11 @@ public record FactReader(
                 /* inDaemon= */ false);
     }
 
+    /// Returns a reader whose advice no terminal completes.
+    FactReader forDaemon() {
+        return new FactReader(state, daemonState, daemon, /* inDaemon= */ true);
+    }
+
     /// Returns the facts for the daemon's own metrics and notifications.
     ///
     /// @param since when the daemon began to monitor the cluster

@@ -99,7 +99,12 @@ public final class StatusService {
             pods = new PodInspection(adopted).inspect(view);
         }
         var checks = new ClusterFacts.Checks(starved && !pods.explainSilence(), denied);
-        return status(cluster, new LiveStatus.Probe(view, certificates, checks), indexes, pods);
+        return status(
+                cluster,
+                FactReader.of(cluster),
+                new LiveStatus.Probe(view, certificates, checks),
+                indexes,
+                pods);
     }
 
     /// Returns whether probes that timed out suggest an outage, although the archive has just
@@ -115,17 +120,25 @@ public final class StatusService {
                         .isPresent();
     }
 
-    /// Evaluates a completed probe.
+    /// Evaluates a completed probe for the dashboard.
     ClusterStatus status(Cluster cluster, LiveStatus.Probe probe, Map<MemberId, Long> indexes)
             throws IOException {
-        return status(cluster, probe, indexes, new PodFacts.Skipped());
+        return status(
+                cluster,
+                FactReader.of(cluster).forDaemon(),
+                probe,
+                indexes,
+                new PodFacts.Skipped());
     }
 
     private static ClusterStatus status(
-            Cluster cluster, LiveStatus.Probe probe, Map<MemberId, Long> indexes, PodFacts pods)
+            Cluster cluster,
+            FactReader reader,
+            LiveStatus.Probe probe,
+            Map<MemberId, Long> indexes,
+            PodFacts pods)
             throws IOException {
         ClusterFacts.Diagnosis diagnosis = new Diagnoser(cluster, probe.view()).diagnose(indexes);
-        var reader = FactReader.of(cluster);
         boolean running = reader.daemonState() == ClusterFacts.DaemonState.RUNNING;
         BackupStatus backups =
                 FactReader.backups(cluster.state(), cluster.spec(), running, cluster.clock());

@@ -39,7 +39,6 @@ public sealed interface Resolution {
         private static final Set<ErrorCode> CAUSED_BY_ABSENCE =
                 Set.of(
                         ErrorCode.LATEST_NOT_RESTORABLE,
-                        ErrorCode.NO_SUCH_DELETE,
                         ErrorCode.TARGET_IN_GAP,
                         ErrorCode.TARGET_OUTSIDE_WINDOW);
 
@@ -95,6 +94,13 @@ public sealed interface Resolution {
                                                 "--to-revision",
                                                 after.orElseThrow().revision())
                                         .comment("shows the changes and their recorded times"));
+            }
+            if (code == ErrorCode.NO_SUCH_DELETE && before.isPresent()) {
+                // The key may never have been deleted, so no point is known to precede that.
+                return Subcommand.BACKUP_NOW
+                        .on(catalog.backups().cluster())
+                        .comment("adds the later changes")
+                        .then(Remedy.repeat());
             }
             var remedy =
                     nearest.isEmpty()

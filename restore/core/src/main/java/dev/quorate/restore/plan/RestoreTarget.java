@@ -57,6 +57,7 @@ public sealed interface RestoreTarget {
     /// Returns whether the target depends on a time.
     default boolean timed() {
         return this instanceof Time
+                || equals(new Snapshot(Catalog.LATEST))
                 || (this instanceof BeforeDelete(_, var before) && before.isPresent());
     }
 

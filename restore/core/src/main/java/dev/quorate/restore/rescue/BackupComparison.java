@@ -12,6 +12,7 @@ import dev.quorate.manager.host.local.ScratchDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Optional;
 
 /// Compares the last revisions of a rescued file with the backups and the archive, which have only
 /// committed writes. An isolated leader's log can end in requests that the cluster never applied.
@@ -28,7 +29,7 @@ public record BackupComparison(Path file, LineageId lineage, long committed) {
                 var manifest = backup.manifest();
                 if (manifest.lineage().equals(lineage)
                         && manifest.revision() > committed
-                        && contradicts(rescued, manifest)) {
+                        && !continues(rescued, manifest).orElse(true)) {
                     return true;
                 }
             }
@@ -53,20 +54,24 @@ public record BackupComparison(Path file, LineageId lineage, long committed) {
         }
     }
 
-    /// Returns whether the file has other data at a backup's revision. That needs no identity. The
-    /// answer is false if the file lacks that revision, or has compacted it.
-    public static boolean contradicts(Path file, Manifest backup)
+    /// Returns whether the file has a backup's data at that backup's revision. That needs no
+    /// identity.
+    ///
+    /// @return empty if the file lacks that revision, or was compacted after the backup
+    public static Optional<Boolean> continues(Path file, Manifest backup)
             throws IOException, InterruptedException {
         try (var rescued = SnapshotFile.open(file)) {
-            return contradicts(rescued, backup);
+            return continues(rescued, backup);
         }
     }
 
-    private static boolean contradicts(SnapshotFile rescued, Manifest backup)
+    private static Optional<Boolean> continues(SnapshotFile rescued, Manifest backup)
             throws IOException, InterruptedException {
-        return backup.revision() <= rescued.revision()
+        if (backup.revision() <= rescued.revision()
                 && rescued.hashKv(backup.revision(), backup.compactRevision())
-                        instanceof HashKv.Hash hash
-                && !hash.matches((int) backup.hashKv());
+                        instanceof HashKv.Hash hash) {
+            return Optional.of(hash.matches((int) backup.hashKv()));
+        }
+        return Optional.empty();
     }
 }

@@ -2,6 +2,7 @@ package dev.quorate.app.recovery;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Stopwatch;
 import dev.quorate.Subcommand;
 import dev.quorate.app.EtcdInstaller;
@@ -9,6 +10,7 @@ import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreService;
+import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.format.LineageOrigin;
@@ -189,11 +191,25 @@ public final class InPlacePlanner implements Closeable {
         RestoreService.Plan source =
                 sources.plan(
                         cluster, point, layout, view, highestRevision(), Duration.ZERO, resources);
+        requireFixedBackup(target, source);
         String origin = Restorer.origin(source.restore());
         var data =
                 new SelectedData(
                         Optional.of(target), RecoverySourceSelector.Choice.NONE, source, origin);
         return plan(request, data, report, layout);
+    }
+
+    /// Refuses `--to-backup latest`. The restore first backs up the present data, so the same
+    /// command would select that backup after an interruption.
+    private static void requireFixedBackup(RestoreTarget target, RestoreService.Plan source) {
+        if (target.equals(new RestoreTarget.Snapshot(Catalog.LATEST))) {
+            throw ErrorCode.USAGE.error(
+                    "a restore in place needs the ID of the backup, because it takes a newer backup"
+                            + " first",
+                    Remedy.repeat()
+                            .with("--to-backup", source.restore().base().id())
+                            .comment("the newest backup"));
+        }
     }
 
     /// Returns the revision of the first attempt if the same command has to start over, because

@@ -295,9 +295,8 @@ final class Survivors implements Closeable {
                             : Long.MAX_VALUE;
             RecoverySource source =
                     rescue(copy.member(), copy.host(), List.of(directory), last, lineage);
-            if (sources.isEmpty() && hasReplacedTheBackedUpCluster(source)) {
-                bootstraps.set(0, new Bootstrap(related, /* startedEmpty= */ true));
-                majority = false;
+            if (sources.isEmpty()) {
+                compareBootstrapWithLastBackup(source);
             }
             sources.add(checked(source, directory));
         }
@@ -327,11 +326,12 @@ final class Survivors implements Closeable {
         return sources;
     }
 
-    /// Returns whether the only candidate for the original cluster has bootstrapped again. If all
-    /// members have lost their data, no log shows that, but the last backup does.
+    /// Checks that the only candidate for the original cluster has not bootstrapped again. If all
+    /// members have lost their data, no log shows that, but the last backup does. Without that
+    /// evidence, the logs do not show that no write is lost.
     ///
     /// @param best the data of its most recent log
-    private boolean hasReplacedTheBackedUpCluster(RecoverySource best)
+    private void compareBootstrapWithLastBackup(RecoverySource best)
             throws IOException, InterruptedException {
         List<Bootstrap> candidates =
                 bootstraps.stream().filter(each -> !each.startedEmpty()).toList();
@@ -340,18 +340,27 @@ final class Survivors implements Closeable {
                 || !candidates.getFirst().members().getFirst().log().fromStart()
                 || !(best.point().map(Point::target).orElse(null)
                         instanceof RestoreTarget.File(Path file))) {
-            return false;
+            return;
         }
-        return RecoverySourceSelector.attempt(
-                () -> {
-                    try (var scope = openBackups()) {
-                        Optional<Backup> last = scope.catalog().latest(scope.requireTrust());
-                        return last.isPresent()
-                                && BackupComparison.contradicts(file, last.get().manifest());
-                    }
-                },
-                // The plan reports an unreadable store, and must work without it.
-                _ -> false);
+        Optional<Boolean> continues =
+                RecoverySourceSelector.attempt(
+                        () -> continuesLastBackup(file), _ -> Optional.empty());
+        majority &= continues.orElse(false);
+        if (continues.equals(Optional.of(false))) {
+            bootstraps.set(
+                    0, new Bootstrap(candidates.getFirst().members(), /* startedEmpty= */ true));
+        }
+    }
+
+    private Optional<Boolean> continuesLastBackup(Path file)
+            throws IOException, InterruptedException {
+        try (var scope = openBackups()) {
+            Optional<Backup> last = scope.catalog().latest(scope.requireTrust());
+            if (last.isEmpty()) {
+                return Optional.of(true);
+            }
+            return BackupComparison.continues(file, last.get().manifest());
+        }
     }
 
     /// Returns whether a majority of the members have a complete log among the copies. The log of a

@@ -204,10 +204,11 @@ final class S3Connection implements AutoCloseable {
 
     /// Opens an STS client with the proxies and CAs of the store.
     StsClient sts(AwsCredentialsProvider signer) {
-        settings.checkStsEndpoint();
+        var builder = StsClient.builder();
+        // The SDK would find an endpoint only among the variables of this process.
+        settings.stsEndpoint().ifPresent(builder::endpointOverride);
         var client =
-                StsClient.builder()
-                        .region(region)
+                builder.region(region)
                         .credentialsProvider(signer)
                         .httpClientBuilder(
                                 httpClient(stsRoutes, settings.store().attemptTimeout(), true))

@@ -54,9 +54,9 @@ record S3Settings(
         }
     }
 
-    /// Checks the URL that the SDK will find for STS. It throws as [#endpoint] does.
-    void checkStsEndpoint() {
-        var _ = endpointOf("sts", Optional.empty());
+    /// Returns the URL of STS, unless that is AWS's. It throws as [#endpoint] does.
+    Optional<URI> stsEndpoint() {
+        return endpointOf("sts", Optional.empty()).map(S3Settings::requireUrl);
     }
 
     /// Checks the URLs that provide the role of a container or an instance. It throws as

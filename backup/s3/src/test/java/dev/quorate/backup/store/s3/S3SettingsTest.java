@@ -83,7 +83,7 @@ class S3SettingsTest {
                             settings.endpoint();
                             settings.region();
                             settings.caFile();
-                            settings.checkStsEndpoint();
+                            var _ = settings.stsEndpoint();
                             settings.checkRoleUrls();
                         })
                 .hasNoCause()
