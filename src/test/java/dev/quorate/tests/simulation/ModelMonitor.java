@@ -7,7 +7,7 @@ import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.notify.Outbox;
 import dev.quorate.app.notify.ReceiverUrl;
 import dev.quorate.app.notify.RpoGrace;
-import dev.quorate.app.status.StatusService;
+import dev.quorate.app.status.FactReader;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Incident;
 import dev.quorate.app.wiring.Ports;
@@ -82,17 +82,17 @@ final class ModelMonitor {
         RpoGrace.daemonStarted(state, ports.clock().instant());
         while (true) {
             if (!blind) {
-                check(services.status(), state, ports.clock());
+                check(services, state, ports.clock());
             }
             pause(state);
         }
     }
 
-    private void check(StatusService status, StoredClusterState state, InstantSource clock)
+    private void check(Services services, StoredClusterState state, InstantSource clock)
             throws IOException, InterruptedException {
         ClusterRecord.State lifecycle = state.record().state();
         List<Condition> found =
-                status.status(Deployment.CLUSTER, Cluster.STATUS_TIMEOUT).conditions();
+                services.status().status(Deployment.CLUSTER, Cluster.STATUS_TIMEOUT).conditions();
         if (state.record().state() != lifecycle) {
             // The daemon too discards a probe from before the end of a restore.
             return;
@@ -100,7 +100,19 @@ final class ModelMonitor {
         Instant now = clock.instant();
         confirm(found, now);
         List<Incident> incidents = Incident.of(active, Optional.empty());
-        outbox.update(ClusterCheck.of(state, found, incidents, DaemonConfig.NONE, now));
+        outbox.update(
+                ClusterCheck.of(
+                        state, found, incidents, () -> present(services), DaemonConfig.NONE, now));
+    }
+
+    private static Optional<Incident.Context> present(Services services) {
+        try (Cluster cluster = services.clusters().open(Deployment.CLUSTER)) {
+            return Optional.of(
+                    new Incident.Context(
+                            cluster.observe(Cluster.STATUS_TIMEOUT), FactReader.backups(cluster)));
+        } catch (IOException | InterruptedException failed) {
+            throw new IllegalStateException(failed);
+        }
     }
 
     /// As in the daemon, a condition begins when two consecutive checks find it.

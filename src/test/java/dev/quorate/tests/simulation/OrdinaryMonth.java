@@ -10,6 +10,8 @@ import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.tests.local.gameday.Scenario;
 import dev.quorate.tests.support.CommandRun;
 
+import org.jspecify.annotations.Nullable;
+
 import tools.jackson.databind.JsonNode;
 
 import java.io.Closeable;
@@ -24,6 +26,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Matcher;
@@ -33,11 +36,24 @@ import java.util.regex.Pattern;
 ///
 /// After each event, the operator follows the printed step of every warning, which must end it.
 /// Each notification must belong to the fault that was open when it was sent, and name its cause.
-/// Each fault must be notified, and each notification must be resolved.
+/// Each fault must be notified, and each notification must be resolved. A repair must happen as it
+/// was announced, and a resolution must tell what has happened in the model.
 final class OrdinaryMonth {
     /// The keys of `spec` besides the hosts and the backups. The certificates become due in the
     /// month.
-    static final String SETTINGS = "  objectives: {rpo: 1m}\n  tls: {leafValidity: 14d}\n";
+    static final String SETTINGS =
+            "  objectives: {rpo: 1m}\n"
+                    + "  tls: {leafValidity: 14d}\n"
+                    + "  replacement: {grace: {hostLost: 2m}}\n";
+
+    private static final Pattern PLAN =
+            Pattern.compile("(Replacing|Moving) (\\S+)(?: to (h\\d))? in (?:(\\d+)m)?(?:(\\d+)s)?");
+
+    /// The time for the daemon to notice that a grace period has ended, and to change the members.
+    private static final int REPAIR_SECONDS_MAX = 30;
+
+    /// The first hosts are servers, and the others are local.
+    static final int SERVERS = 3;
 
     private static final Duration BETWEEN_EVENTS = Duration.ofDays(2);
 
@@ -60,7 +76,9 @@ final class OrdinaryMonth {
         RENEWAL,
         SCALING,
         STORE_OUTAGE,
-        RESTORE
+        RESTORE,
+        LOST_DISK,
+        LOST_SERVER
     }
 
     /// What the model knows about a fault.
@@ -78,6 +96,8 @@ final class OrdinaryMonth {
     private final Set<String> firing = new HashSet<>();
     private ModelMonitor monitor;
     private Fault fault = Fault.NONE;
+    private final List<Alert> resolutions = new ArrayList<>();
+    private Optional<Alert> lastFiring = Optional.empty();
     private int judged;
     private int edits;
 
@@ -91,7 +111,9 @@ final class OrdinaryMonth {
     /// Plays every event once, in the order that the seed selects.
     void playAll() throws Exception {
         var events = new ArrayList<>(List.of(Event.values()));
-        Collections.shuffle(events, deployment.random);
+        // Scaling needs the local spares, which these two events can use up.
+        Collections.shuffle(events.subList(0, events.size() - 2), deployment.random);
+        Collections.shuffle(events.subList(events.size() - 2, events.size()), deployment.random);
         for (Event event : events) {
             // The daemon does not renew the certificates of clients.
             story.run("certs issue application").expect(0);
@@ -115,6 +137,8 @@ final class OrdinaryMonth {
             case SCALING -> scale();
             case STORE_OUTAGE -> loseStore();
             case RESTORE -> restore();
+            case LOST_DISK -> loseDisk();
+            case LOST_SERVER -> loseServer();
         }
         deployment.pass(TASK_SECONDS);
         followWarnings();
@@ -123,10 +147,9 @@ final class OrdinaryMonth {
     }
 
     private void rebootMember() throws Exception {
-        JsonNode member =
-                Scenario.pick(deployment.random, status().path("members").valueStream().toList());
+        JsonNode member = Scenario.pick(deployment.random, members());
         String name = member.path("name").asString();
-        int host = Integer.parseInt(member.path("host").asString().substring(1));
+        int host = hostOf(member);
         open(new Fault(Set.of("MemberUnhealthy"), "%s .*(unreachable|down)".formatted(name)));
 
         Runnable startUnit = deployment.site.crash(host);
@@ -135,6 +158,108 @@ final class OrdinaryMonth {
         boot.run();
         startUnit.run();
         close();
+        assertResolved("%s (recovered without a repair|was restarted)".formatted(name));
+    }
+
+    private void loseDisk() throws Exception {
+        JsonNode member = Scenario.pick(deployment.random, members());
+        String name = member.path("name").asString();
+        open(new Fault(Set.of("MemberUnhealthy"), name + " .*lost its data"));
+        deployment.wipe(hostOf(member), false);
+        awaitAnnouncedRepair(member, "Replacing");
+    }
+
+    /// The server stays off until the incident has been resolved.
+    private void loseServer() throws Exception {
+        JsonNode member =
+                Scenario.pick(
+                        deployment.random,
+                        members().stream().filter(each -> hostOf(each) <= SERVERS).toList());
+        open(
+                new Fault(
+                        Set.of("MemberUnhealthy"),
+                        member.path("name").asString() + " .*unreachable"));
+        Runnable boot = deployment.site.powerOff(hostOf(member));
+        awaitAnnouncedRepair(member, "Moving");
+
+        assertThat(resolutions.getLast().annotations().get("description"))
+                .containsPattern("Still open: .*host h" + hostOf(member));
+        deployment.pass(ABOVE_RPO_SECONDS);
+        judgeNotifications();
+        boot.run();
+    }
+
+    /// Requires that the model loses the member when the notification says, and neither earlier nor
+    /// much later, and that the resolution names its real successor.
+    private void awaitAnnouncedRepair(JsonNode lost, String verb) throws Exception {
+        List<Long> before = memberIds();
+        lastFiring = Optional.empty();
+        for (int second = 0; lastFiring.isEmpty(); second++) {
+            assertThat(second)
+                    .as("missed-alarm: nothing was sent for %s", fault)
+                    .isLessThan(REPAIR_SECONDS_MAX);
+            deployment.pass(1);
+            judgeNotifications();
+        }
+        String summary = lastFiring.get().annotations().get("summary");
+        Matcher plan = PLAN.matcher(summary);
+        assertThat(plan.find()).as("no-plan: %s", summary).isTrue();
+        assertThat(List.of(plan.group(1), plan.group(2)))
+                .containsExactly(verb, lost.path("name").asString());
+
+        int announced = 60 * number(plan.group(4)) + number(plan.group(5));
+        int waited = 0;
+        for (; memberIds().equals(before); waited++) {
+            assertThat(waited)
+                    .as("wrong-plan: %s", summary)
+                    .isLessThan(announced + REPAIR_SECONDS_MAX);
+            deployment.pass(1);
+        }
+        assertThat(waited).as("wrong-plan: %s", summary).isGreaterThanOrEqualTo(announced - 2);
+
+        awaitResolution();
+        fault = Fault.NONE;
+        JsonNode successor =
+                members().stream()
+                        .filter(each ->
+                                !before.contains(deployment.site.served(hostOf(each)).memberId()))
+                        .findFirst()
+                        .orElseThrow();
+        if (plan.group(3) != null) {
+            assertThat("h" + hostOf(successor))
+                    .as("wrong-plan: %s", summary)
+                    .isEqualTo(plan.group(3));
+        }
+        assertResolved(
+                "%s was replaced by %s"
+                        .formatted(
+                                lost.path("name").asString(), successor.path("name").asString()));
+    }
+
+    private static int number(@Nullable String digits) {
+        return digits == null ? 0 : Integer.parseInt(digits);
+    }
+
+    private List<Long> memberIds() {
+        return deployment.site.served(deployment.serving().getFirst()).members();
+    }
+
+    private List<JsonNode> members() throws IOException, InterruptedException {
+        return status().path("members").valueStream().toList();
+    }
+
+    private static int hostOf(JsonNode member) {
+        return Integer.parseInt(member.path("host").asString().substring(1));
+    }
+
+    private void assertResolved(String outcome) {
+        awaitResolution();
+        int serving = deployment.serving().size();
+        assertThat(resolutions.getLast().annotations().get("summary"))
+                .as("wrong-outcome")
+                .matches("prod: %s after \\w+; %d/%d healthy".formatted(outcome, serving, serving));
+        assertThat(resolutions.getLast().annotations().get("description"))
+                .doesNotContain("member replace", "member logs");
     }
 
     /// The cluster has no fault, although nothing is archived for longer than the RPO.
@@ -300,7 +425,8 @@ final class OrdinaryMonth {
         for (Alert alert : alerts.subList(judged, alerts.size())) {
             String incident = Objects.requireNonNull(alert.labels().get("incident"));
             if (alert.endsAt().isPresent()) {
-                deployment.manager.log("resolved: " + incident);
+                deployment.manager.log("resolved: " + alert.annotations());
+                resolutions.add(alert);
                 firing.remove(incident);
                 continue;
             }
@@ -308,6 +434,7 @@ final class OrdinaryMonth {
             String summary = alert.annotations().get("summary");
             deployment.manager.log("notification: %s: %s".formatted(condition, summary));
             firing.add(incident);
+            lastFiring = Optional.of(alert);
             assertThat(fault.conditions()).as("false-alarm: %s", summary).contains(condition);
             assertThat(summary).as("wrong-cause: %s", condition).containsPattern(fault.cause());
         }

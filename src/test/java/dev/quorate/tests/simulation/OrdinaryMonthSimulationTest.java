@@ -39,6 +39,6 @@ class OrdinaryMonthSimulationTest {
 
     /// The two spares are local hosts, because the check of a server for a new member needs SSH.
     private static void play(long seed, Story.Script script) throws IOException {
-        Story.playOnServers(seed, /* servers= */ 3, OrdinaryMonth.SETTINGS, script);
+        Story.playOnServers(seed, OrdinaryMonth.SERVERS, OrdinaryMonth.SETTINGS, script);
     }
 }

@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /// Tests when a missed RPO causes no notification.
 @Tag("simulation")
@@ -107,7 +108,8 @@ class RpoGraceScenariosTest {
     }
 
     private static ClusterCheck check(StoredClusterState state, Instant now, Condition... found) {
-        return ClusterCheck.of(state, List.of(found), List.of(), DaemonConfig.NONE, now);
+        return ClusterCheck.of(
+                state, List.of(found), List.of(), Optional::empty, DaemonConfig.NONE, now);
     }
 
     private static StoredClusterState stateOf(Story story) throws IOException {

@@ -387,7 +387,7 @@ final class ClusterSupervisor implements AutoCloseable {
                     active.stream().anyMatch(Condition::needsAttention)
                             ? collector.context()
                             : Optional.empty();
-            notifier.update(state, found.get(), Incident.of(active, context));
+            notifier.update(state, found.get(), Incident.of(active, context), collector::context);
             heartbeat.checked(state.name(), collector.backupProblem(found.get()));
         }
     }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /// Sends conditions to the channels while this daemon is active. Each channel has its own thread,
@@ -55,8 +56,12 @@ final class Notifier implements AutoCloseable {
     }
 
     /// @param found all conditions of the check, including those that have not been confirmed
-    void update(StoredClusterState state, List<Condition> found, List<Incident> incidents) {
-        var check = ClusterCheck.of(state, found, incidents, config, clock.instant());
+    void update(
+            StoredClusterState state,
+            List<Condition> found,
+            List<Incident> incidents,
+            Supplier<Optional<Incident.Context>> present) {
+        var check = ClusterCheck.of(state, found, incidents, present, config, clock.instant());
         outboxes.forEach(outbox -> outbox.update(check));
     }
 

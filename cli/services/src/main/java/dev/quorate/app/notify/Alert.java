@@ -3,11 +3,13 @@ package dev.quorate.app.notify;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Incident;
 
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
@@ -15,7 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 
 /// A condition in Alertmanager's data model.
 ///
@@ -28,6 +30,9 @@ public record Alert(
         Optional<Instant> endsAt) {
     /// The label that all alerts of one incident share, besides the cluster.
     static final String INCIDENT = "incident";
+
+    /// The annotation with the repair that the daemon has announced.
+    static final String ACTION = "action";
 
     static final Set<String> OWN_LABELS =
             Set.of(INCIDENT, "alertname", "cluster", "condition", "severity", "subject", "type");
@@ -51,22 +56,80 @@ public record Alert(
         if (!condition.subject().isEmpty()) {
             labels.put("subject", condition.subject());
         }
-        var summary = Text.printable(cluster + ": " + incident.summary());
-        var annotations = new TreeMap<>(Map.of("summary", Text.shortened(summary, SUMMARY_MAX)));
-        Optional<Remedy> remedy = incident.next();
-        if (!condition.equals(incident.first()) && incident.faults().contains(condition)) {
-            remedy = condition.remedy().or(incident::next);
-        }
-        Stream.of(
-                        remedy.map(next -> "Run: " + next.text()),
-                        incident.impact().map("Impact: "::concat),
-                        incident.coverage().map("Backups: "::concat))
-                .flatMap(Optional::stream)
-                .reduce((one, other) -> one + "\n" + other)
-                .ifPresent(text -> annotations.put("description", text));
+        var annotations = text(check, condition, incident);
         annotations.put("runbook_url", check.config().runbookUrl().of(condition.reason()));
         var since = condition.since().filter(now::isAfter).orElse(now);
         return new Alert(labels, annotations, since, Optional.empty());
+    }
+
+    /// Returns the annotations that say what has happened, and who does what next.
+    private static Map<String, String> text(
+            ClusterCheck check, Condition condition, Incident incident) {
+        boolean members = incident.root() == Condition.Reason.MEMBER_UNHEALTHY;
+        Optional<String> plan = check.repairs().plan().filter(_ -> members);
+        Optional<String> refusal = check.repairs().refusal().filter(_ -> members);
+
+        var lines = new ArrayList<String>();
+        if (plan.isPresent() && refusal.isEmpty()) {
+            lines.add(
+                    "No action is needed. Quorate repairs the member unless it recovers first, and"
+                            + " reports a failed repair.");
+        } else {
+            // The refusal of a cluster without quorum would only repeat the summary.
+            refusal.filter(_ -> incident.first().type() != Condition.Type.AVAILABILITY)
+                    .ifPresent(why -> lines.add("Not repaired: " + Text.printable(why)));
+            lines.add(
+                    "Run: "
+                            + remedy(condition, incident)
+                                    .orElse(Subcommand.CLUSTER_STATUS.on(check.cluster()))
+                                    .text());
+        }
+        incident.impact().ifPresent(impact -> lines.add("Impact: " + impact));
+        incident.coverage().ifPresent(coverage -> lines.add("Backups: " + coverage));
+
+        var annotations = new TreeMap<String, String>();
+        annotations.put(
+                "summary",
+                summary(check.cluster(), incident.summary()) + plan.map(". "::concat).orElse(""));
+        annotations.put("description", String.join("\n", lines));
+        plan.ifPresent(action -> annotations.put(ACTION, action));
+        return annotations;
+    }
+
+    private static Optional<Remedy> remedy(Condition condition, Incident incident) {
+        if (!condition.equals(incident.first()) && incident.faults().contains(condition)) {
+            return condition.remedy().or(incident::next);
+        }
+        return incident.next();
+    }
+
+    private static String summary(String cluster, String text) {
+        return Text.shortened(Text.printable(cluster + ": " + text), SUMMARY_MAX);
+    }
+
+    /// Returns the end of this alert. Its labels stay, because Alertmanager matches them.
+    Alert resolved(Resolution resolution, Instant now) {
+        var text = new TreeMap<>(annotations);
+        text.keySet().removeAll(Set.of(ACTION, "description"));
+        text.put("summary", summary(cluster(), resolution.summary()));
+        if (!resolution.details().isEmpty()) {
+            text.put(
+                    "description",
+                    resolution.details().stream()
+                            .map(Text::printable)
+                            .collect(Collectors.joining("\n")));
+        }
+        return new Alert(labels, text, startsAt, endsAt).endingAt(now);
+    }
+
+    Alert withTextOf(Alert other) {
+        return new Alert(labels, other.annotations, startsAt, endsAt);
+    }
+
+    Alert withoutAction() {
+        var text = new TreeMap<>(annotations);
+        text.remove(ACTION);
+        return new Alert(labels, text, startsAt, endsAt);
     }
 
     /// Returns this alert with an end that is not before its start. Alertmanager rejects an alert

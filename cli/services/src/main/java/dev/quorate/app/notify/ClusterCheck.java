@@ -6,7 +6,9 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /// The incidents of a cluster at one time.
 ///
@@ -16,31 +18,47 @@ public record ClusterCheck(
         String cluster,
         List<Incident> incidents,
         Predicate<Condition> planned,
+        Repairs repairs,
         DaemonConfig config,
         Instant now) {
     /// Returns the check of a stored cluster, and records it for the [RpoGrace].
     ///
     /// @param found all conditions of this check, including those that are not yet in an incident
+    /// @param present is read only for a resolution
     public static ClusterCheck of(
             StoredClusterState state,
             List<Condition> found,
             List<Incident> incidents,
+            Supplier<Optional<Incident.Context>> present,
             DaemonConfig config,
             Instant now) {
-        return of(state, RpoGrace.checked(state, found, now), incidents, config, now);
+        return of(
+                state,
+                RpoGrace.checked(state, found, now),
+                incidents,
+                Repairs.of(state, present, now),
+                config,
+                now);
     }
 
     /// Returns the check for conditions that were not observed just now. They do not show that the
     /// backups have caught up.
     public static ClusterCheck ofEarlier(
             StoredClusterState state, List<Incident> incidents, DaemonConfig config, Instant now) {
-        return of(state, RpoGrace.read(state), incidents, config, now);
+        return of(
+                state,
+                RpoGrace.read(state),
+                incidents,
+                Repairs.of(state, Optional::empty, now),
+                config,
+                now);
     }
 
     private static ClusterCheck of(
             StoredClusterState state,
             RpoGrace grace,
             List<Incident> incidents,
+            Repairs repairs,
             DaemonConfig config,
             Instant now) {
         var work = new PlannedWork(state, now);
@@ -48,11 +66,12 @@ public record ClusterCheck(
                 state.name(),
                 incidents,
                 each -> grace.covers(each, now) || work.explains(each),
+                repairs,
                 config,
                 now);
     }
 
     ClusterCheck withPlanned(Predicate<Condition> other) {
-        return new ClusterCheck(cluster, incidents, other, config, now);
+        return new ClusterCheck(cluster, incidents, other, repairs, config, now);
     }
 }

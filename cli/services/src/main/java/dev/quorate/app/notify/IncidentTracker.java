@@ -50,11 +50,16 @@ final class IncidentTracker {
                         told.stream().noneMatch(each -> each.firesFor(condition))
                                 && check.planned().test(condition));
 
-        open.replaceAll(each ->
-                each.cluster().equals(check.cluster())
-                        ? each.checked(check.incidents(), check.now())
-                        : each);
-        var changes = new ArrayList<>(end(each -> each.findings().isEmpty(), check.now()));
+        var changes = new ArrayList<Alert>();
+        for (OpenIncident before : told) {
+            OpenIncident after = before.checked(check.incidents(), check.now());
+            if (after.findings().isEmpty()) {
+                open.remove(before);
+                changes.addAll(before.resolved(Resolution.of(before, check), check.now()));
+            } else {
+                open.set(open.indexOf(before), after);
+            }
+        }
         for (Incident incident : check.incidents()) {
             if (incident.first().causesNotification()) {
                 changes.addAll(follow(incident, strict));
@@ -63,16 +68,11 @@ final class IncidentTracker {
         return changes;
     }
 
-    /// Ends incidents, and returns their alerts, the latest first.
-    List<Alert> end(Predicate<OpenIncident> ended, Instant now) {
-        List<Alert> alerts =
-                open.stream()
-                        .filter(ended)
-                        .flatMap(each -> each.alerts().reversed().stream())
-                        .map(alert -> alert.endingAt(now))
-                        .toList();
-        open.removeIf(ended);
-        return alerts;
+    /// Stops following some incidents, and returns them.
+    List<OpenIncident> remove(Predicate<OpenIncident> selected) {
+        List<OpenIncident> removed = open.stream().filter(selected).toList();
+        open.removeAll(removed);
+        return removed;
     }
 
     private List<OpenIncident> openOf(String cluster) {
@@ -90,10 +90,7 @@ final class IncidentTracker {
                                         .filter(each -> each.leadsTo(incident.first()))
                                         .findFirst())
                         .orElse(new OpenIncident(List.of(), List.of()));
-        String name =
-                before.alerts().isEmpty()
-                        ? nameOf(incident)
-                        : before.alerts().getFirst().label(Alert.INCIDENT);
+        String name = before.alerts().isEmpty() ? nameOf(incident) : before.name();
 
         var changes = new ArrayList<Alert>();
         OpenIncident after = before;
@@ -108,7 +105,7 @@ final class IncidentTracker {
             if (news) {
                 changes.add(alert);
             }
-            if (news || after.hasSent(alert)) {
+            if (news || (after.hasSent(alert) && !awaitsRepair(before, check))) {
                 after = after.with(alert);
             }
             after = after.with(condition, OpenIncident.rootOf(incident));
@@ -116,12 +113,21 @@ final class IncidentTracker {
         if (after.alerts().isEmpty()) {
             return List.of();
         }
+        if (changes.isEmpty() && isRefusedAfterAll(before, check)) {
+            Alert update =
+                    after.alerts()
+                            .getLast()
+                            .withTextOf(Alert.of(check, name, incident.first(), incident));
+            changes.add(update);
+            after = after.withoutAction().with(update);
+        }
         Optional<Condition> worst = incident.conditions().stream().filter(after::has).findFirst();
         if (repeats && worst.isPresent()) {
             after =
                     lowered(
                             after,
                             Alert.of(check, name, worst.get(), incident),
+                            incident,
                             check.now(),
                             changes);
         }
@@ -133,13 +139,28 @@ final class IncidentTracker {
         return changes;
     }
 
+    /// Returns whether the daemon is between the steps of an announced repair. The announcement
+    /// stays, so that a later refusal is news.
+    private static boolean awaitsRepair(OpenIncident told, ClusterCheck check) {
+        return told.announcesRepair() && check.repairs().plan().isEmpty();
+    }
+
+    /// Returns whether the operator was told that the daemon repairs a member, and must now act.
+    private static boolean isRefusedAfterAll(OpenIncident told, ClusterCheck check) {
+        return awaitsRepair(told, check) && check.repairs().refusal().isPresent();
+    }
+
     /// Ends the alerts that are more severe than what remains of an incident.
     private static OpenIncident lowered(
-            OpenIncident incident, Alert current, Instant now, List<Alert> changes) {
+            OpenIncident incident,
+            Alert current,
+            Incident remains,
+            Instant now,
+            List<Alert> changes) {
         var kept = new ArrayList<Alert>();
         for (Alert alert : incident.alerts()) {
             if (alert.severity().compareTo(incident.severity()) > 0) {
-                changes.add(alert.endingAt(now));
+                changes.add(alert.resolved(Resolution.eased(alert, remains), now));
             } else {
                 kept.add(alert);
             }
@@ -153,7 +174,7 @@ final class IncidentTracker {
 
     private static String nameOf(Incident incident) {
         String root = OpenIncident.rootOf(incident);
-        return root.equals(Reason.MEMBER_UNHEALTHY.text()) ? "Members" : root;
+        return root.equals(Reason.MEMBER_UNHEALTHY.text()) ? OpenIncident.MEMBERS : root;
     }
 
     private static boolean canWait(Condition condition, ClusterCheck check) {

@@ -21,6 +21,9 @@ record OpenIncident(List<Alert> alerts, List<Finding> findings) {
     /// A condition that returns within this time has never ended, as when a member keeps crashing.
     static final Duration QUIET_TIME = Duration.ofSeconds(30);
 
+    /// The name of the incident that contains all failures of members.
+    static final String MEMBERS = "Members";
+
     /// A consequence that outlasts its cause by this time is an incident of its own.
     private static final Duration RECOVERY_TIME = Duration.ofMinutes(5);
 
@@ -55,6 +58,29 @@ record OpenIncident(List<Alert> alerts, List<Finding> findings) {
 
     String cluster() {
         return alerts.getFirst().cluster();
+    }
+
+    String name() {
+        return alerts.getFirst().label(Alert.INCIDENT);
+    }
+
+    Instant beganAt() {
+        return alerts.stream().map(Alert::startsAt).min(Comparator.naturalOrder()).orElseThrow();
+    }
+
+    /// Returns when the last condition has ended, unless one is still active.
+    Optional<Instant> endedAt() {
+        if (!quiet()) {
+            return Optional.empty();
+        }
+        return findings.stream()
+                .flatMap(each -> each.endedAt().stream())
+                .max(Comparator.naturalOrder());
+    }
+
+    /// Returns the alerts that end this incident, the latest first.
+    List<Alert> resolved(Resolution resolution, Instant now) {
+        return alerts.reversed().stream().map(alert -> alert.resolved(resolution, now)).toList();
     }
 
     /// Forgets the findings that have been absent for the quiet time.
@@ -173,6 +199,14 @@ record OpenIncident(List<Alert> alerts, List<Finding> findings) {
     /// Returns whether an alert for this condition is firing.
     boolean firesFor(Condition condition) {
         return has(condition) && alerts.stream().anyMatch(alert -> alert.isAbout(condition));
+    }
+
+    boolean announcesRepair() {
+        return alerts.stream().anyMatch(alert -> alert.annotations().containsKey(Alert.ACTION));
+    }
+
+    OpenIncident withoutAction() {
+        return new OpenIncident(alerts.stream().map(Alert::withoutAction).toList(), findings);
     }
 
     boolean hasSent(Alert alert) {

@@ -91,18 +91,21 @@ public final class Outbox {
 
     /// Ends the incidents of all other clusters.
     public synchronized void retain(Set<String> clusters, Instant now) {
-        change(() -> incidents.end(each -> !clusters.contains(each.cluster()), now));
+        change(() ->
+                incidents.remove(each -> !clusters.contains(each.cluster())).stream()
+                        .flatMap(each -> each.resolved(Resolution.abandoned(), now).stream())
+                        .toList());
     }
 
     /// Leaves a cluster's incidents to another daemon. That daemon cannot know those that have just
     /// ended.
     public synchronized void forget(String cluster, Instant now) {
-        change(() -> {
-            List<Alert> ended =
-                    incidents.end(each -> each.cluster().equals(cluster) && each.quiet(), now);
-            var _ = incidents.end(each -> each.cluster().equals(cluster), now);
-            return ended;
-        });
+        change(() ->
+                incidents.remove(each -> each.cluster().equals(cluster)).stream()
+                        .filter(OpenIncident::quiet)
+                        .flatMap(each ->
+                                each.resolved(Resolution.handedOver(each, now), now).stream())
+                        .toList());
     }
 
     /// Applies a change, queues its alerts, and saves the outbox unless only texts have changed.

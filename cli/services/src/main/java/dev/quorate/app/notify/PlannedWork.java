@@ -30,6 +30,9 @@ public record PlannedWork(StoredClusterState state, Instant now) {
     /// Conditions come from the last probe, so they outlast the operation that caused them.
     private static final Duration PROBE_LAG = Duration.ofSeconds(15);
 
+    /// A probe of a lost host waits for its timeout, and two probes confirm a condition.
+    private static final Duration REMOVAL_LAG = Duration.ofMinutes(1);
+
     private static final Duration STEP_TIME_MAX = Duration.ofMinutes(10);
 
     private static final Duration RESTORE_TIME_MAX = Duration.ofMinutes(30);
@@ -56,7 +59,8 @@ public record PlannedWork(StoredClusterState state, Instant now) {
             return inMaintenance(condition)
                     || awaitsClients(condition)
                     || restoreExplains(condition)
-                    || operationExplains(condition);
+                    || operationExplains(condition)
+                    || lostHostWasReplaced(condition);
         } catch (IOException | UncheckedIOException | OperatorException unreadable) {
             return false;
         }
@@ -125,6 +129,25 @@ public record PlannedWork(StoredClusterState state, Instant now) {
             }
         }
         return false;
+    }
+
+    /// Returns whether a host has become unreachable as its member was removed. Until then, the
+    /// member's condition has reported the same fault, and its resolution names the host.
+    private boolean lostHostWasReplaced(Condition condition) throws IOException {
+        if (condition.reason() != Reason.SSH_UNREACHABLE) {
+            return false;
+        }
+        Instant since = condition.since().orElse(now);
+        return state.journal().operations().stream()
+                .filter(Operation::planned)
+                .filter(each ->
+                        each.intent() instanceof Intent.Repair
+                                || each.intent() instanceof Intent.Replace)
+                .flatMap(each -> each.entries().stream())
+                .filter(entry -> entry.step().orElse(null) instanceof PlanStep.RemoveMember)
+                .anyMatch(entry ->
+                        !since.isBefore(entry.at())
+                                && since.isBefore(entry.at().plus(REMOVAL_LAG)));
     }
 
     private boolean goesAsPlanned(Operation operation) throws IOException {

@@ -115,7 +115,12 @@ class DaemonConfigTest {
         Alert alert =
                 Alert.of(
                         new ClusterCheck(
-                                "prod", List.of(incident), _ -> false, config, Instant.EPOCH),
+                                "prod",
+                                List.of(incident),
+                                _ -> false,
+                                Repairs.UNKNOWN,
+                                config,
+                                Instant.EPOCH),
                         "Members",
                         condition,
                         incident);

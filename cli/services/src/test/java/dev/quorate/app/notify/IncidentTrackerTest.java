@@ -30,6 +30,7 @@ class IncidentTrackerTest {
     @TempDir Path state;
     private Channel channel = new Channel.Webhook(URL);
     private Instant now = Instant.parse("2026-01-01T12:00:00Z");
+    private Repairs repairs = Repairs.UNKNOWN;
     private Set<Condition> planned = Set.of();
 
     @Test
@@ -252,6 +253,68 @@ class IncidentTrackerTest {
                         "firing JobFailing drill", "firing RpoMissed", "resolved RpoMissed");
     }
 
+    private static Repairs planning(String plan) {
+        return new Repairs(
+                Optional.of(plan),
+                Optional.empty(),
+                _ -> Optional.of(List.of("m2 was replaced by m4")),
+                Optional::empty);
+    }
+
+    private List<String> texts() {
+        return new Outbox(state, channel)
+                .notifications().stream()
+                        .map(alerts -> alerts.getFirst().annotations())
+                        .map(text ->
+                                text.get("summary") + "\n" + text.getOrDefault("description", ""))
+                        .toList();
+    }
+
+    @Test
+    void announcesTheRepairAndThenItsOutcome() {
+        repairs = planning("Replacing m2 in 10s");
+        lasts(32, down("m2").withRemedy(Remedy.shell("repair")));
+        lasts(30);
+
+        assertThat(texts().getFirst())
+                .startsWith("prod: m2 is down. Replacing m2 in 10s\nNo action is needed")
+                .doesNotContain("Run:");
+        assertThat(texts().getLast()).isEqualTo("prod: m2 was replaced by m4 after 32s\n");
+    }
+
+    @Test
+    void refusalOfAnAnnouncedRepairIsSentOnce() {
+        repairs = planning("Replacing m2 in 10s");
+        lasts(10, down("m2"));
+        repairs = Repairs.UNKNOWN;
+        lasts(10, down("m2"));
+        repairs =
+                new Repairs(
+                        Optional.empty(),
+                        Optional.of("no member joins"),
+                        _ -> Optional.empty(),
+                        Optional::empty);
+        lasts(60, down("m2"));
+
+        assertThat(sent())
+                .containsExactly("firing MemberUnhealthy m2", "firing MemberUnhealthy m2");
+        assertThat(texts().getLast())
+                .isEqualTo(
+                        "prod: m2 is down\n"
+                                + "Not repaired: no member joins\n"
+                                + "Run: quorate cluster status -c prod");
+    }
+
+    @Test
+    void planForTheMembersIsNoAnswerToAnotherIncident() {
+        repairs = planning("Replacing m2 in 10s");
+        lasts(60, STORE);
+        lasts(30);
+
+        assertThat(texts().getFirst()).contains("Run: ").doesNotContain("Replacing");
+        assertThat(texts().getLast()).isEqualTo("prod: StoreUnreachable ended after 1m\n");
+    }
+
     private static Condition down(String member) {
         return Condition.of(Reason.MEMBER_UNHEALTHY, member, member + " is down");
     }
@@ -262,7 +325,12 @@ class IncidentTrackerTest {
             new Outbox(state, channel)
                     .update(
                             new ClusterCheck(
-                                    "prod", incidents, planned::contains, DaemonConfig.NONE, time));
+                                    "prod",
+                                    incidents,
+                                    planned::contains,
+                                    repairs,
+                                    DaemonConfig.NONE,
+                                    time));
         }
         now = now.plusSeconds(seconds);
     }

@@ -62,6 +62,7 @@ class OutboxTest {
                             cluster,
                             Incident.of(conditions, Optional.empty()),
                             _ -> false,
+                            Repairs.UNKNOWN,
                             DaemonConfig.NONE,
                             time));
         }

@@ -613,9 +613,8 @@ public final class ClusterReconciler implements ClusterMonitor {
         }
         switch (decision) {
             case Converged(var reason) -> events.healthy(reason, now);
-            case Wait(var reason, var deadline, var kind) when kind == Wait.Kind.IDLE ->
-                    events.waiting(reason, now, Optional.of(deadline));
-            case Wait(var reason, var deadline, var _) -> events.awaiting(reason, now, deadline);
+            case Wait wait when wait.idle() -> events.idle(wait, now);
+            case Wait wait -> events.awaiting(wait.reason(), now, wait.deadline());
             case Refuse(var code, var hazard, var remedy, var _) ->
                     events.refused(code.name(), hazard + recoveryPoint, remedy, now);
             case Proceed proceed -> events.acting(proceed.step().summary(), now);

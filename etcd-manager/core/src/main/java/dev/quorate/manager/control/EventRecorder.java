@@ -73,15 +73,7 @@ final class EventRecorder {
                                     remedy,
                                     now,
                                     Optional.empty()));
-            case Wait(var reason, var deadline, var kind) when kind == Wait.Kind.IDLE ->
-                    Optional.of(
-                            status(
-                                    ReconcileStatus.Kind.WAITING,
-                                    "",
-                                    reason,
-                                    Remedy.NONE,
-                                    now,
-                                    Optional.of(deadline)));
+            case Wait wait when wait.idle() -> Optional.of(status(wait, now));
             case Wait _, Proceed _, Converged _ -> Optional.empty();
         };
     }
@@ -116,6 +108,22 @@ final class EventRecorder {
 
     void waiting(String text, Instant now, Optional<Instant> until) throws IOException {
         publish(status(ReconcileStatus.Kind.WAITING, "", text, Remedy.NONE, now, until));
+    }
+
+    void idle(Wait wait, Instant now) throws IOException {
+        publish(status(wait, now));
+    }
+
+    private static ReconcileStatus status(Wait wait, Instant now) {
+        ReconcileStatus waiting =
+                status(
+                        ReconcileStatus.Kind.WAITING,
+                        "",
+                        wait.reason(),
+                        Remedy.NONE,
+                        now,
+                        Optional.of(wait.deadline()));
+        return wait.action().map(waiting::before).orElse(waiting);
     }
 
     /// Records a wait for a condition that may be short-lived or flapping.

@@ -169,7 +169,7 @@ final class OperationRunner {
         var ended = run(journal, recall, deadline);
         return switch (ended.end().orElseThrow()) {
             case Converged(var reason) -> report(journal, ended.steps(), reason, ended.begun());
-            case Wait(var reason, var _, var _) ->
+            case Wait(var reason, var _, var _, var _) ->
                     report(journal, ended.steps(), reason, ended.begun());
             case Refuse refuse -> throw after(ended.steps(), refuse.error());
             case Proceed proceed -> throw new IllegalStateException("ended with " + proceed);
@@ -277,7 +277,7 @@ final class OperationRunner {
                     journal.end(JournalEntry.Outcome.REFUSED, "refused: " + refuse.problem(), now);
                     return new Outcome(Optional.of(decision), steps, begun);
                 }
-                case Wait(var reason, var _, var kind) -> {
+                case Wait(var reason, var _, var kind, var _) -> {
                     if (kind == Wait.Kind.IDLE) {
                         journal.end(JournalEntry.Outcome.WAITING, "waiting: " + reason, now);
                         return new Outcome(Optional.of(decision), steps, begun);

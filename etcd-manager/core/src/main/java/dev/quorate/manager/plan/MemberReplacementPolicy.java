@@ -14,6 +14,7 @@ import dev.quorate.manager.plan.model.RemediationState;
 import dev.quorate.manager.plan.model.RollbackDetector;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -89,24 +90,39 @@ record MemberReplacementPolicy(PlanContext context) {
                     ErrorCode.AUTO_REPLACEMENT_DISABLED,
                     "replacement.automatic is false in the spec");
         }
+        Optional<Refuse> obstacle =
+                dailyLimitReached(lost)
+                        .or(() ->
+                                kind == Kind.HOST_INSPECTION_FAILED
+                                        ? unsafeHostReplacement(lost)
+                                        : Optional.empty())
+                        .or(this::tooManyJoins);
         if (lasting.compareTo(grace) < 0) {
-            return new Wait(
+            Instant due = context.now().plus(grace).minus(lasting);
+            String reason =
                     "replacing %s after a grace period of %s: %s"
-                            .formatted(lost.member().label(), Text.duration(grace), describe(lost)),
-                    context.now().plus(grace).minus(lasting),
-                    Wait.Kind.IDLE);
+                            .formatted(lost.member().label(), Text.duration(grace), describe(lost));
+            if (obstacle.isPresent()) {
+                // The obstacle may end in time, so it is no refusal yet.
+                return new Wait(obstacle.get().problem(), due, Wait.Kind.IDLE);
+            }
+            return Wait.before(action(lost, kind), reason, due);
         }
-        return dailyLimitReached(lost)
-                .or(() ->
-                        kind == Kind.HOST_INSPECTION_FAILED
-                                ? unsafeHostReplacement(lost)
-                                : Optional.empty())
-                .or(this::tooManyJoins)
-                .<Decision>map(refuse -> refuse)
-                .orElseGet(() ->
-                        replacement.apply(
-                                "%s and the grace period of %s has expired"
-                                        .formatted(describe(lost), Text.duration(grace))));
+        if (obstacle.isPresent()) {
+            return obstacle.get();
+        }
+        return replacement.apply(
+                "%s and the grace period of %s has expired"
+                        .formatted(describe(lost), Text.duration(grace)));
+    }
+
+    private String action(MemberView lost, Kind kind) {
+        String member = lost.member().label();
+        if (kind != Kind.HOST_INSPECTION_FAILED) {
+            return "Replacing " + member;
+        }
+        HostView spare = context.vacantHost(hostOf(lost).spec().zone()).orElseThrow();
+        return "Moving %s to %s".formatted(member, spare.name());
     }
 
     private static String describe(MemberView lost) {

@@ -239,11 +239,11 @@ record RestartPolicy(PlanContext context) {
     }
 
     private Wait backingOff(HostView host) {
-        return new Wait(
+        return Wait.before(
+                "Restarting " + PlanContext.memberOf(host),
                 "restarting %s after a backoff: it exited again%s"
                         .formatted(PlanContext.memberOf(host), cause(host)),
-                dueAt(host),
-                Wait.Kind.IDLE);
+                dueAt(host));
     }
 
     private Refuse crashLoop(HostView host) {

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 /// @param remedy may be empty
 /// @param since the time at which the decision was first made
 /// @param until the time at which the decision expires
+/// @param action the repair that begins at that time, such as `Replacing prod-2`
 /// @param outstanding all outstanding refusals and waits, possibly including this one
 public record ReconcileStatus(
         int format,
@@ -26,6 +27,7 @@ public record ReconcileStatus(
         Remedy remedy,
         Instant since,
         Optional<Instant> until,
+        Optional<String> action,
         List<ReconcileStatus> outstanding) {
     private static final int FORMAT = 1;
 
@@ -53,15 +55,23 @@ public record ReconcileStatus(
             Remedy remedy,
             Instant since,
             Optional<Instant> until) {
-        return new ReconcileStatus(FORMAT, kind, code, text, remedy, since, until, List.of());
+        return new ReconcileStatus(
+                FORMAT, kind, code, text, remedy, since, until, Optional.empty(), List.of());
     }
 
     public ReconcileStatus with(List<ReconcileStatus> others) {
-        return new ReconcileStatus(format, kind, code, text, remedy, since, until, others);
+        return new ReconcileStatus(format, kind, code, text, remedy, since, until, action, others);
     }
 
     public ReconcileStatus since(Instant begun) {
-        return new ReconcileStatus(format, kind, code, text, remedy, begun, until, outstanding);
+        return new ReconcileStatus(
+                format, kind, code, text, remedy, begun, until, action, outstanding);
+    }
+
+    /// Adds the repair that follows this wait.
+    public ReconcileStatus before(String repair) {
+        return new ReconcileStatus(
+                format, kind, code, text, remedy, since, until, Optional.of(repair), outstanding);
     }
 
     /// Returns whether the decision has expired.

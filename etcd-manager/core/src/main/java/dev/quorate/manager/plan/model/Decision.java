@@ -7,6 +7,7 @@ import dev.quorate.Remedy;
 import dev.quorate.manager.observe.Quorum;
 
 import java.time.Instant;
+import java.util.Optional;
 
 /// The planner's next action and the reason for it.
 public sealed interface Decision {
@@ -22,7 +23,9 @@ public sealed interface Decision {
     /// Wait and observe again.
     ///
     /// @param deadline the time at which the planner fails or takes action
-    record Wait(String reason, Instant deadline, Kind kind) implements Decision {
+    /// @param action the repair that begins at the deadline, such as `Replacing prod-2`
+    record Wait(String reason, Instant deadline, Kind kind, Optional<String> action)
+            implements Decision {
         /// What is awaited.
         public enum Kind {
             /// The effect of an earlier step, such as a learner's catching up.
@@ -35,6 +38,15 @@ public sealed interface Decision {
 
         public Wait(String reason, Instant deadline) {
             this(reason, deadline, Kind.PROGRESS);
+        }
+
+        public Wait(String reason, Instant deadline, Kind kind) {
+            this(reason, deadline, kind, Optional.empty());
+        }
+
+        /// Returns an idle wait after which the daemon repairs a member.
+        public static Wait before(String action, String reason, Instant deadline) {
+            return new Wait(reason, deadline, Kind.IDLE, Optional.of(action));
         }
 
         public boolean idle() {
