@@ -8,6 +8,7 @@ import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.tests.local.gameday.Scenario;
+import dev.quorate.tests.local.gameday.Site;
 import dev.quorate.tests.support.CommandRun;
 
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -45,6 +47,11 @@ final class OrdinaryMonth {
             "  objectives: {rpo: 1m}\n"
                     + "  tls: {leafValidity: 14d}\n"
                     + "  replacement: {grace: {hostLost: 2m}}\n";
+
+    /// Without a hook, the operator must tell the clients that a member has moved.
+    private static final Set<String> REPLACEMENT = Set.of("MemberUnhealthy", "MemberMoved");
+
+    private static final Predicate<String> MEMBERS = "Members"::equals;
 
     private static final Pattern PLAN =
             Pattern.compile("(Replacing|Moving) (\\S+)(?: to (h\\d))? in (?:(\\d+)m)?(?:(\\d+)s)?");
@@ -142,7 +149,8 @@ final class OrdinaryMonth {
         }
         deployment.pass(TASK_SECONDS);
         followWarnings();
-        awaitResolution();
+        awaitResolution(_ -> true);
+        fault = Fault.NONE;
         deployment.application.verify();
     }
 
@@ -164,7 +172,7 @@ final class OrdinaryMonth {
     private void loseDisk() throws Exception {
         JsonNode member = Scenario.pick(deployment.random, members());
         String name = member.path("name").asString();
-        open(new Fault(Set.of("MemberUnhealthy"), name + " .*lost its data"));
+        open(new Fault(REPLACEMENT, name + " .*lost its data|has moved"));
         deployment.wipe(hostOf(member), false);
         awaitAnnouncedRepair(member, "Replacing");
     }
@@ -175,10 +183,7 @@ final class OrdinaryMonth {
                 Scenario.pick(
                         deployment.random,
                         members().stream().filter(each -> hostOf(each) <= SERVERS).toList());
-        open(
-                new Fault(
-                        Set.of("MemberUnhealthy"),
-                        member.path("name").asString() + " .*unreachable"));
+        open(new Fault(REPLACEMENT, member.path("name").asString() + " .*unreachable|has moved"));
         Runnable boot = deployment.site.powerOff(hostOf(member));
         awaitAnnouncedRepair(member, "Moving");
 
@@ -192,24 +197,29 @@ final class OrdinaryMonth {
     /// Requires that the model loses the member when the notification says, and neither earlier nor
     /// much later, and that the resolution names its real successor.
     private void awaitAnnouncedRepair(JsonNode lost, String verb) throws Exception {
-        List<Long> before = memberIds();
+        int survivor =
+                Site.HOSTS.stream()
+                        .filter(host -> host != hostOf(lost) && deployment.site.runs(host))
+                        .findFirst()
+                        .orElseThrow();
+        List<Long> before = memberIdsOn(survivor);
         lastFiring = Optional.empty();
         for (int second = 0; lastFiring.isEmpty(); second++) {
             assertThat(second)
                     .as("missed-alarm: nothing was sent for %s", fault)
-                    .isLessThan(REPAIR_SECONDS_MAX);
+                    .isLessThan(ABOVE_RPO_SECONDS);
             deployment.pass(1);
             judgeNotifications();
         }
         String summary = lastFiring.get().annotations().get("summary");
         Matcher plan = PLAN.matcher(summary);
-        assertThat(plan.find()).as("no-plan: %s", summary).isTrue();
+        assertThat(plan.find()).as("no-plan: %s", lastFiring.get().annotations()).isTrue();
         assertThat(List.of(plan.group(1), plan.group(2)))
                 .containsExactly(verb, lost.path("name").asString());
 
         int announced = 60 * number(plan.group(4)) + number(plan.group(5));
         int waited = 0;
-        for (; memberIds().equals(before); waited++) {
+        for (; memberIdsOn(survivor).equals(before); waited++) {
             assertThat(waited)
                     .as("wrong-plan: %s", summary)
                     .isLessThan(announced + REPAIR_SECONDS_MAX);
@@ -217,8 +227,7 @@ final class OrdinaryMonth {
         }
         assertThat(waited).as("wrong-plan: %s", summary).isGreaterThanOrEqualTo(announced - 2);
 
-        awaitResolution();
-        fault = Fault.NONE;
+        awaitResolution(MEMBERS);
         JsonNode successor =
                 members().stream()
                         .filter(each ->
@@ -240,8 +249,8 @@ final class OrdinaryMonth {
         return digits == null ? 0 : Integer.parseInt(digits);
     }
 
-    private List<Long> memberIds() {
-        return deployment.site.served(deployment.serving().getFirst()).members();
+    private List<Long> memberIdsOn(int host) {
+        return deployment.site.served(host).members();
     }
 
     private List<JsonNode> members() throws IOException, InterruptedException {
@@ -253,7 +262,7 @@ final class OrdinaryMonth {
     }
 
     private void assertResolved(String outcome) {
-        awaitResolution();
+        awaitResolution(MEMBERS);
         int serving = deployment.serving().size();
         assertThat(resolutions.getLast().annotations().get("summary"))
                 .as("wrong-outcome")
@@ -408,9 +417,9 @@ final class OrdinaryMonth {
         fault = Fault.NONE;
     }
 
-    private void awaitResolution() {
+    private void awaitResolution(Predicate<String> incident) {
         judgeNotifications();
-        for (int second = 0; !firing.isEmpty(); second++) {
+        for (int second = 0; firing.stream().anyMatch(incident); second++) {
             assertThat(second)
                     .as("false-alarm: %s is not resolved", firing)
                     .isLessThan(RESOLUTION_SECONDS_MAX);

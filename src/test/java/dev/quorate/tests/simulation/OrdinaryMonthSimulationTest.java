@@ -41,4 +41,14 @@ class OrdinaryMonthSimulationTest {
     private static void play(long seed, Story.Script script) throws IOException {
         Story.playOnServers(seed, OrdinaryMonth.SERVERS, OrdinaryMonth.SETTINGS, script);
     }
+
+    @Test
+    void lostServerIsOneIncidentThatAnnouncesItsMove() throws IOException {
+        play(1, story -> new OrdinaryMonth(story).play(Event.LOST_SERVER));
+    }
+
+    @Test
+    void lostDiskIsReplacedAsAnnounced() throws IOException {
+        play(1, story -> new OrdinaryMonth(story).play(Event.LOST_DISK));
+    }
 }

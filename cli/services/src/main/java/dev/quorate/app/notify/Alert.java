@@ -67,17 +67,18 @@ public record Alert(
             ClusterCheck check, Condition condition, Incident incident) {
         boolean members = incident.root() == Condition.Reason.MEMBER_UNHEALTHY;
         Optional<String> plan = check.repairs().plan().filter(_ -> members);
-        Optional<String> refusal = check.repairs().refusal().filter(_ -> members);
 
         var lines = new ArrayList<String>();
-        if (plan.isPresent() && refusal.isEmpty()) {
+        if (plan.isPresent() && check.repairs().refusal().isEmpty()) {
             lines.add(
                     "No action is needed. Quorate repairs the member unless it recovers first, and"
                             + " reports a failed repair.");
         } else {
             // The refusal of a cluster without quorum would only repeat the summary.
-            refusal.filter(_ -> incident.first().type() != Condition.Type.AVAILABILITY)
-                    .ifPresent(why -> lines.add("Not repaired: " + Text.printable(why)));
+            check.repairs()
+                    .inaction()
+                    .filter(_ -> members && incident.first().type() != Condition.Type.AVAILABILITY)
+                    .ifPresent(why -> lines.add("No repair: " + Text.printable(why)));
             lines.add(
                     "Run: "
                             + remedy(condition, incident)

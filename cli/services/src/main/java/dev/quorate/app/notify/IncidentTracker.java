@@ -27,6 +27,9 @@ final class IncidentTracker {
     /// Longer than a probe of the store may hang.
     private static final Duration DIAGNOSIS_TIME = Duration.ofSeconds(45);
 
+    /// The failure of a member waits this long for the daemon's decision, which it then announces.
+    private static final Duration DECISION_TIME = Duration.ofSeconds(20);
+
     private final List<OpenIncident> open;
     private final boolean repeats;
 
@@ -178,13 +181,18 @@ final class IncidentTracker {
     }
 
     private static boolean canWait(Condition condition, ClusterCheck check) {
-        boolean recent =
+        Duration age =
                 condition
                         .since()
-                        .filter(since ->
-                                Duration.between(since, check.now()).abs().compareTo(DIAGNOSIS_TIME)
-                                        < 0)
-                        .isPresent();
+                        .map(since -> Duration.between(since, check.now()).abs())
+                        .orElse(DIAGNOSIS_TIME);
+        if (condition.type() == Condition.Type.REDUNDANCY
+                && condition.severity() == Condition.Severity.DEGRADED
+                && check.repairs().undecided()
+                && age.compareTo(DECISION_TIME) < 0) {
+            return true;
+        }
+        boolean recent = age.compareTo(DIAGNOSIS_TIME) < 0;
         return (recent && EARLY_SYMPTOMS.contains(condition.reason()))
                 || check.planned().test(condition);
     }

@@ -24,16 +24,23 @@ import java.util.function.Supplier;
 ///
 /// @param plan a sentence such as `Replacing prod-2 in 10s`
 /// @param refusal why the daemon does not repair a member
+/// @param last the daemon's last decision, if it is known
 /// @param changesSince see [CompletedRepairs#since]; empty if the state is unreadable
 /// @param present the members and the backups as they are now
 public record Repairs(
         Optional<String> plan,
         Optional<String> refusal,
+        Optional<ReconcileStatus> last,
         Function<Instant, Optional<List<String>>> changesSince,
         Supplier<Optional<Incident.Context>> present) {
     /// For a daemon that knows nothing about the cluster.
     static final Repairs UNKNOWN =
-            new Repairs(Optional.empty(), Optional.empty(), _ -> Optional.empty(), Optional::empty);
+            new Repairs(
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    _ -> Optional.empty(),
+                    Optional::empty);
 
     static Repairs of(
             StoredClusterState state, Supplier<Optional<Incident.Context>> present, Instant now) {
@@ -45,8 +52,22 @@ public record Repairs(
                         .filter(each -> each.kind() == ReconcileStatus.Kind.REFUSED)
                         .map(ReconcileStatus::text)
                         .findFirst(),
+                decisions.stream().findFirst(),
                 start -> changes.computeIfAbsent(start, _ -> changes(state, start)),
                 Suppliers.memoize(present::get));
+    }
+
+    /// Returns whether the daemon has neither planned nor refused a repair. It first confirms a
+    /// failure with slower probes, and inspects the host.
+    boolean undecided() {
+        return last.isPresent() && plan.isEmpty() && refusal.isEmpty();
+    }
+
+    /// Returns why the daemon repairs nothing now.
+    Optional<String> inaction() {
+        return refusal.or(() ->
+                last.filter(each -> each.kind() == ReconcileStatus.Kind.WAITING)
+                        .map(ReconcileStatus::text));
     }
 
     private static List<ReconcileStatus> decisions(StoredClusterState state) {

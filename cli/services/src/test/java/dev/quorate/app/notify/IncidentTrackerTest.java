@@ -257,6 +257,7 @@ class IncidentTrackerTest {
         return new Repairs(
                 Optional.of(plan),
                 Optional.empty(),
+                Optional.empty(),
                 _ -> Optional.of(List.of("m2 was replaced by m4")),
                 Optional::empty);
     }
@@ -292,6 +293,7 @@ class IncidentTrackerTest {
                 new Repairs(
                         Optional.empty(),
                         Optional.of("no member joins"),
+                        Optional.empty(),
                         _ -> Optional.empty(),
                         Optional::empty);
         lasts(60, down("m2"));
@@ -301,7 +303,7 @@ class IncidentTrackerTest {
         assertThat(texts().getLast())
                 .isEqualTo(
                         "prod: m2 is down\n"
-                                + "Not repaired: no member joins\n"
+                                + "No repair: no member joins\n"
                                 + "Run: quorate cluster status -c prod");
     }
 

@@ -88,7 +88,7 @@ class OutboxTest {
                         "[firing] dev: a",
                         "[firing] prod: a",
                         "[firing] dev: b",
-                        "[resolved] dev: a");
+                        "[resolved] dev: the failure of members ended after 0s");
     }
 
     @Test
@@ -101,7 +101,10 @@ class OutboxTest {
         update(second, "dev", "b");
 
         assertThat(deliver(second))
-                .containsExactly("[firing] dev: a", "[firing] dev: b", "[resolved] dev: a");
+                .containsExactly(
+                        "[firing] dev: a",
+                        "[firing] dev: b",
+                        "[resolved] dev: the failure of members ended after 0s");
     }
 
     @Test

@@ -44,6 +44,14 @@ class ModelHosts implements TestHostAccess {
         return reach(host).facts(/* readsLog= */ host.local());
     }
 
+    @Override
+    public boolean reaches(HostSpec from, HostSpec to, Duration deadline) throws IOException {
+        program.enter();
+        Machine witness = reach(from);
+        Machine other = world.machine(to);
+        return other.up() && world.network().peersOpen(witness.index(), other.index());
+    }
+
     Machine reach(HostSpec host) throws IOException {
         var machine = world.machine(host);
         if (!machine.up() || !world.network().managementOpen(machine.index())) {

@@ -208,6 +208,7 @@ public final class StatusRules {
             return manager.operation().get().yields();
         }
         return decisions.stream()
+                .filter(each -> each.action().isPresent())
                 .flatMap(each -> each.until().stream())
                 .anyMatch(end -> Duration.between(now, end).abs().compareTo(REPAIR_IMMINENT) < 0);
     }
