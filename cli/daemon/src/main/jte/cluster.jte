@@ -10,6 +10,7 @@
 @param MemberChart members
 @param List<Lane> events
 @param List<dev.quorate.app.cluster.HistoryItem> history
+@param List<dev.quorate.app.activity.IncidentPeriod> incidents
 @template.layout(frame = frame, content = @`
   @template.heading(frame, entry, false)
   @if(entry.status().isPresent())
@@ -116,6 +117,14 @@
       <p class="muted">Nothing was measured in this range. The first values appear about two minutes after the daemon starts.</p>
     @else
       @template.chart(chart = chart, events = events, lanes = members.lanes(), time = frame.now())
+    @endif
+  </section>
+  <section id="incidents">
+    <h2>Incidents</h2>
+    @if(incidents.isEmpty())
+      <p class="muted">The daemon has observed no incidents.</p>
+    @else
+      @template.incidents(incidents, Subcommand.CLUSTER_HISTORY.on(entry.name()))
     @endif
   </section>
   <section id="history">

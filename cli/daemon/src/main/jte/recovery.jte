@@ -5,8 +5,9 @@
 @param Chart chart
 @param java.util.List<Lane> events
 @param dev.quorate.app.activity.BackupTimeline timeline
-@param java.util.Optional<java.time.Instant> at
+@param TimeField field
 @param String selection
+!{var at = field.at();}
 @template.layout(frame = frame, content = @`
   @template.heading(frame, entry)
   @if(entry.status().isPresent())
@@ -48,14 +49,27 @@
       </nav>
     @endif
   </section>
-  <%-- A refresh keeps this element, because planning reads the backup store. --%>
+  <%-- A refresh keeps this element, because planning reads the backup store, and the operator may be typing. --%>
   <section id="plan" hx-preserve>
     @if(at.isPresent())
       <h2>Restore plan for ${selection.contains("until") ? "the deletions at" : ""} ${TimeRange.second(at.get())} UTC</h2>
-      <div class="stack" hx-get="/clusters/${entry.name()}/plan?${selection.substring(1)}" hx-trigger="load" hx-request='{"timeout":120000}'><p class="muted">Reading the backup store…</p></div>
     @else
       <h2>Restore plan</h2>
-      <p class="muted">Click a point in the timeline, or a spike of deletes, to see what a restore would lose and the command that runs it.</p>
+      <p class="muted">Enter a time, or click a point in the timeline or a spike of deletes, to see what a restore would lose and the command that runs it.</p>
+    @endif
+    <form action="/clusters/${entry.name()}/recovery#plan">
+      @for(var parameter : chart.range().parameters().entrySet())
+        <input type="hidden" name="${parameter.getKey()}" value="${parameter.getValue()}">
+      @endfor
+      <label for="time">Time (UTC)</label>
+      <input id="time" name="time" value="${Text.printable(field.text())}" placeholder="YYYY-MM-DD HH:MM:SS" required autocomplete="off" autocapitalize="off" spellcheck="false" aria-describedby="time-help" aria-invalid="${String.valueOf(field.problem().isPresent())}">
+      <button>Show plan</button>
+      <small id="time-help">For another time zone, add its name, such as Europe/Berlin. For 15 minutes ago, enter <span class="nowrap">now-15m</span>.</small>
+    </form>
+    @if(field.problem().isPresent())
+      @template.problem(field.problem().get(), dev.quorate.Remedy.NONE)
+    @elseif(at.isPresent())
+      <div class="stack" hx-get="/clusters/${entry.name()}/plan?${selection.substring(1)}" hx-trigger="load" hx-request='{"timeout":120000}'><p class="muted">Reading the backup store…</p></div>
     @endif
   </section>
   !{var gaps = timeline.gaps().reversed().stream().filter(gap -> !gap.intended()).toList();}

@@ -13,13 +13,13 @@ import dev.quorate.app.activity.ActivitySeries;
 import dev.quorate.app.activity.BackupDay;
 import dev.quorate.app.activity.BackupTimeline;
 import dev.quorate.app.activity.ConditionPeriod;
+import dev.quorate.app.activity.HistoryReport;
 import dev.quorate.app.activity.KeyUsage;
 import dev.quorate.app.activity.MemberSeries;
 import dev.quorate.app.activity.RestoreAdvice;
 import dev.quorate.app.automation.DaemonStatus;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.backup.WindowInfo;
-import dev.quorate.app.cluster.HistoryItem;
 import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.app.status.model.ClusterSummary;
@@ -73,7 +73,7 @@ final class OpenApi {
                             CLUSTER + "/history",
                             "history",
                             "The result of `quorate cluster history`",
-                            History.class),
+                            HistoryReport.class),
                     new Path(
                             CLUSTER + "/backups",
                             "backups",
@@ -156,8 +156,6 @@ final class OpenApi {
     private record MemberSeriesList(List<MemberSeries> items) {}
 
     private record ConditionPeriods(List<ConditionPeriod> items) {}
-
-    private record History(List<HistoryItem> items) {}
 
     private OpenApi() {}
 

@@ -65,13 +65,7 @@ public final class HttpListener implements AutoCloseable {
         var live = services.liveStatus(metrics);
         var activity = services.activity(identities);
         var api = new Api(services, live, activity);
-        var pages =
-                new Pages(
-                        live,
-                        activity,
-                        services.operations(),
-                        services.clusters(),
-                        services.clock());
+        var pages = new Pages(live, activity, services.clock());
         var access =
                 new AccessControl(
                         new Credentials(services.clusters().stateRoot(), services.clock()),

@@ -69,11 +69,7 @@ public record Api(Services services, LiveStatus live, ActivityService activity) 
         }
         return switch (Objects.requireNonNullElse(path.group(2), "")) {
             case "" -> services.status().status(name, Cluster.STATUS_TIMEOUT);
-            case "/history" -> {
-                try (var cluster = services.clusters().open(name)) {
-                    yield new Items<>(services.operations().history(cluster));
-                }
-            }
+            case "/history" -> activity.history(name);
             case "/backups" -> {
                 try (var scope =
                         services.repositories().openForReading(name, StoreChoice.CONFIGURED)) {

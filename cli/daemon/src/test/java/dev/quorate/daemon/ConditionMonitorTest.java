@@ -97,6 +97,7 @@ class ConditionMonitorTest {
                         new ConditionPeriod(
                                 "MemberUnhealthy",
                                 Condition.Severity.DEGRADED,
+                                Optional.of("dev-1"),
                                 "dev-1",
                                 NOON,
                                 Optional.of(NOON.plusSeconds(10))));

@@ -110,6 +110,7 @@ class DashboardIT {
 
             page.locator("header a", text("Recovery")).click();
             restoreDeletedKeys(page);
+            planTypedTime(page);
             assertThat(problems).isEmpty();
 
             // Stale data must not look current.
@@ -151,6 +152,7 @@ class DashboardIT {
         }
         member.getByText("healthy").waitFor();
         page.locator("#history", text("repair")).waitFor();
+        page.locator("#incidents tr", text("shop-3")).first().waitFor();
     }
 
     private static void unfoldWaits(Page page) throws IOException {
@@ -190,6 +192,17 @@ class DashboardIT {
         assertThat(etcdctl("get", "--prefix", "/orders/", "--print-value-only").lines())
                 .containsExactlyInAnyOrderElementsOf(
                         IntStream.range(0, KEYS).mapToObj(i -> VALUE + i).toList());
+    }
+
+    /// A refresh in the middle of typing must keep the text and the focus.
+    private static void planTypedTime(Page page) {
+        page.locator("#time").fill("now");
+        String clock = page.locator("header .end").innerText().replaceAll(".*· ", "");
+        page.locator("header .end", new Page.LocatorOptions().setHasNotText(clock)).waitFor();
+        page.keyboard().type("-5s\n");
+
+        page.waitForURL(url -> url.contains("time=now-5s"));
+        assertThat(page.locator("#plan h2").innerText()).matches("Restore plan for [-0-9: ]+ UTC");
     }
 
     private static Page.LocatorOptions text(String text) {

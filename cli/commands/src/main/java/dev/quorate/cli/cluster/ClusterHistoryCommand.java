@@ -1,8 +1,10 @@
 package dev.quorate.cli.cluster;
 
 import dev.quorate.Text;
-import dev.quorate.app.ResultJson.Items;
+import dev.quorate.app.activity.HistoryReport;
+import dev.quorate.app.activity.IncidentPeriod;
 import dev.quorate.app.cluster.HistoryItem;
+import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterArgument;
@@ -21,10 +23,11 @@ import java.util.List;
 @Command(
         name = "history",
         description = {
-            "Show the operations and events of a cluster",
+            "Show the operations, events and incidents of a cluster",
             "Lists, oldest first, what each operation changed, with its user and result, and the"
                 + " pauses, maintenance and refusals. The table leaves out the periods in which the"
-                + " daemon only waited."
+                + " daemon only waited. A second table has the incidents that the daemon has"
+                + " observed, with their start, duration and cause."
         },
         footer = {"  quorate cluster history -c prod", "  quorate cluster history -c prod --steps"})
 public final class ClusterHistoryCommand extends BaseCommand {
@@ -42,17 +45,34 @@ public final class ClusterHistoryCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        try (var cluster = clusters().open(option.name())) {
-            terminal()
-                    .print(
-                            new Items<>(services().operations().history(cluster)),
-                            output.format,
-                            history -> printText(history.items()));
-        }
+        HistoryReport history = services().activity(AgeIdentities.NONE).history(option.name());
+        terminal().print(history, output.format, this::printText);
         return ExitCode.DONE;
     }
 
-    private void printText(List<HistoryItem> items) {
+    private void printText(HistoryReport history) {
+        printOperations(history.items());
+        if (!history.incidents().isEmpty()) {
+            terminal().data("");
+            printIncidents(history.incidents());
+        }
+    }
+
+    private void printIncidents(List<IncidentPeriod> incidents) {
+        var table =
+                new Table("INCIDENT START", "DURATION", "SEVERITY", "CAUSE")
+                        .fitting(output.format, "CAUSE");
+        for (IncidentPeriod incident : incidents) {
+            table.row(
+                    Text.time(incident.startedAt()),
+                    incident.durationText(),
+                    incident.severity().text(),
+                    incident.cause());
+        }
+        table.lines().forEach(terminal()::data);
+    }
+
+    private void printOperations(List<HistoryItem> items) {
         var terminal = terminal();
         if (steps && !items.isEmpty()) {
             items.forEach(item -> printWithSteps(terminal, item));

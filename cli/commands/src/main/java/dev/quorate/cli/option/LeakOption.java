@@ -1,5 +1,7 @@
 package dev.quorate.cli.option;
 
+import dev.quorate.app.TimePoint;
+
 import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine;

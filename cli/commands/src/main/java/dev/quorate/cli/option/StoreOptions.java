@@ -1,5 +1,6 @@
 package dev.quorate.cli.option;
 
+import dev.quorate.app.TimePoint;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.manager.spec.value.S3Options;

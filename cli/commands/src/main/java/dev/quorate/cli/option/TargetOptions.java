@@ -1,5 +1,6 @@
 package dev.quorate.cli.option;
 
+import dev.quorate.app.TimePoint;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.restore.plan.RestoreTarget;
 

@@ -1,7 +1,7 @@
 package dev.quorate.cli.restore;
 
+import dev.quorate.app.TimePoint;
 import dev.quorate.app.recovery.FileRebuild;
-import dev.quorate.cli.option.TimePoint;
 
 import org.jspecify.annotations.Nullable;
 

@@ -3,6 +3,10 @@ package dev.quorate.cli.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Text;
+import dev.quorate.app.ResultJson;
+import dev.quorate.app.activity.ConditionPeriod;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.cli.Shell;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
@@ -16,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 
 class ClusterHistoryTest {
@@ -77,5 +82,56 @@ class ClusterHistoryTest {
                 .contains("grace period");
         assertThat(shell.run("cluster", "history", "dev", "-o", "json").out())
                 .contains("grace period");
+    }
+
+    @Test
+    void listsIncidentsBesideTheOperationsAndNotAmongTheirItems() throws IOException {
+        var shell = new Shell(directory.resolve("home"));
+        shell.register("dev");
+        var start = Instant.parse("2026-03-01T12:00:00Z");
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
+            cluster.state().append(ClusterEvent.of(start, "pause", "paused", "root"));
+            ConditionPeriod.recordEnded(
+                    cluster.state(),
+                    List.of(
+                            Condition.of(Reason.MEMBER_UNHEALTHY, "dev-3", "dev-3 is down")
+                                    .withSince(start),
+                            Condition.of(Reason.NO_FAILURE_TOLERANCE, "no tolerance")
+                                    .withSince(start)),
+                    start.plusSeconds(32));
+            // Earlier releases recorded no subject.
+            cluster.state()
+                    .store()
+                    .append(
+                            cluster.state()
+                                    .log("past-conditions.jsonl", ConditionPeriod.class)
+                                    .key(),
+                            """
+                            {"reason":"QuorumLost","severity":"critical","message":"quorum lost",\
+                            "from":"2026-03-01T13:00:00Z","to":"2026-03-01T13:05:00Z"}\
+                            """);
+        }
+
+        assertThat(shell.run("cluster", "history", "dev").out())
+                .contains("paused")
+                .endsWith(
+                        """
+
+                        INCIDENT START        DURATION  SEVERITY  CAUSE
+                        2026-03-01T12:00:00Z  32s       degraded  dev-3 is down
+                        2026-03-01T13:00:00Z  5m        critical  quorum lost
+                        """);
+        var json =
+                ResultJson.mapper()
+                        .readTree(shell.run("cluster", "history", "dev", "-o", "json").out());
+        assertThat(json.path("items").findValuesAsString("kind")).containsExactly("pause");
+        assertThat(json.at("/incidents/0"))
+                .isEqualTo(
+                        ResultJson.mapper()
+                                .readTree(
+                                        """
+                                        {"startedAt": "2026-03-01T12:00:00Z", "endedAt": "2026-03-01T12:00:32Z",
+                                         "severity": "degraded", "reason": "MemberUnhealthy", "cause": "dev-3 is down"}
+                                        """));
     }
 }

@@ -3,6 +3,7 @@ package dev.quorate.cli.option;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.quorate.app.TimePoint;
 import dev.quorate.cli.Shell;
 
 import org.junit.jupiter.api.Test;

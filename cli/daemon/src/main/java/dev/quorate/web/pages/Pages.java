@@ -2,13 +2,12 @@ package dev.quorate.web.pages;
 
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
-import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
 import dev.quorate.app.activity.ActivityService;
 import dev.quorate.app.activity.BackupDay;
 import dev.quorate.app.activity.BackupTimeline;
+import dev.quorate.app.activity.HistoryReport;
 import dev.quorate.app.cluster.HistoryItem;
-import dev.quorate.app.cluster.OperationService;
 import dev.quorate.app.status.LiveStatus;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.web.Handler;
@@ -41,8 +40,6 @@ import java.util.stream.Stream;
 public record Pages(
         LiveStatus live,
         ActivityService activity,
-        OperationService operations,
-        Clusters clusters,
         InstantSource clock,
         SlowResultCache<List<OverviewRow>> overviewRows)
         implements Handler {
@@ -53,13 +50,9 @@ public record Pages(
                     Pages.class.getClassLoader(),
                     Pages.class.getPackageName());
 
-    public Pages(
-            LiveStatus live,
-            ActivityService activity,
-            OperationService operations,
-            Clusters clusters,
-            InstantSource clock) {
-        this(live, activity, operations, clusters, clock, new SlowResultCache<>(clock));
+    public Pages(LiveStatus live, ActivityService activity, InstantSource clock) {
+
+        this(live, activity, clock, new SlowResultCache<>(clock));
     }
 
     @Override
@@ -119,7 +112,8 @@ public record Pages(
 
     private Response cluster(LiveStatus.Entry entry, Request request) throws IOException {
         Chart chart = chart(entry, Optional.empty(), request);
-        List<HistoryItem> history = history(entry);
+        HistoryReport report = activity.history(entry.name());
+        List<HistoryItem> history = report.items().reversed();
         var members = new MemberChart(chart, activity.members(entry.name(), chart.series()));
         Frame frame = frame(entry, "Cluster", "?" + chart.range().query());
         return render(
@@ -137,14 +131,9 @@ public record Pages(
                         "events",
                         events(entry, chart, history),
                         "history",
-                        history));
-    }
-
-    /// Returns the history, newest first.
-    private List<HistoryItem> history(LiveStatus.Entry entry) throws IOException {
-        try (var cluster = clusters.open(entry.name())) {
-            return operations.history(cluster).reversed();
-        }
+                        history,
+                        "incidents",
+                        report.incidents().reversed()));
     }
 
     private List<Lane> events(LiveStatus.Entry entry, Chart chart, List<HistoryItem> history)
@@ -158,15 +147,15 @@ public record Pages(
     private Response recovery(LiveStatus.Entry entry, Request request) throws IOException {
         var timeline = activity.timeline(entry.name());
         var chart = chart(entry, backupsSince(timeline), request);
-        var at = TimeRange.instant(request, "at");
+        var field = TimeField.of(request, now());
         var selection =
-                at.map(time -> "&at=" + time).orElse("")
+                field.at().map(time -> "&at=" + time).orElse("")
                         + TimeRange.instant(request, "until")
                                 .map(time -> "&until=" + time)
                                 .orElse("");
         var frame = frame(entry, "Recovery", "?" + chart.range().query() + selection);
         return render(
-                200,
+                field.problem().isEmpty() ? 200 : 400,
                 "recovery",
                 Map.of(
                         "frame",
@@ -178,9 +167,9 @@ public record Pages(
                         "timeline",
                         timeline,
                         "events",
-                        events(entry, chart, history(entry)),
-                        "at",
-                        at,
+                        events(entry, chart, activity.history(entry.name()).items().reversed()),
+                        "field",
+                        field,
                         "selection",
                         selection));
     }

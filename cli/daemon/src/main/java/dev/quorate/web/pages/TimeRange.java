@@ -16,7 +16,11 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// The time range of a page's charts. It is part of the URL, so zooming is following a link.
@@ -87,12 +91,20 @@ record TimeRange(Instant from, Instant to, Kind kind) {
         return Duration.between(from, to);
     }
 
+    /// Returns the query parameters that select this range.
+    SortedMap<String, String> parameters() {
+        return new TreeMap<>(
+                switch (kind) {
+                    case FIXED -> Map.of("from", from.toString(), "to", to.toString());
+                    case PRESET -> Map.of("range", Text.age(length()));
+                    case FITTED -> Map.of("range", AUTO);
+                });
+    }
+
     String query() {
-        return switch (kind) {
-            case FIXED -> "from=%s&to=%s".formatted(from, to);
-            case PRESET -> "range=" + Text.age(length());
-            case FITTED -> "range=" + AUTO;
-        };
+        return parameters().entrySet().stream()
+                .map(each -> each.getKey() + "=" + each.getValue())
+                .collect(Collectors.joining("&"));
     }
 
     /// Returns the links that change the range.

@@ -27,9 +27,11 @@ document.addEventListener('htmx:beforeSwap', ({detail}) => {
   detail.shouldSwap = getSelection().isCollapsed;
   if (detail.shouldSwap) refreshedAt = Date.now();
   unfolded = [...document.querySelectorAll('details[open]')].map(each => each.id);
-  const text = document.activeElement.textContent;
-  const index = controls(text).indexOf(document.activeElement);
-  refocus = () => controls(text)[index]?.focus({preventScroll: true});
+  const focused = document.activeElement;
+  const text = focused.textContent;
+  const index = controls(text).indexOf(focused);
+  // A swap keeps the time field, but some browsers take the focus from it.
+  refocus = () => (focused.isConnected ? focused : controls(text)[index])?.focus({preventScroll: true});
 });
 document.addEventListener('htmx:afterSwap', ({target}) => {
   if (target.id === 'page') {

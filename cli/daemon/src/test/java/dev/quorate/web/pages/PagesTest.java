@@ -30,7 +30,9 @@ import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.web.Request;
+import dev.quorate.web.Response;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,9 +40,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.LocalDate;
 import java.util.List;
 import java.util.Map;
@@ -128,6 +133,8 @@ class PagesTest {
                                 "chart",
                                 chart(60, 1, _ -> Optional.empty()),
                                 "history",
+                                List.of(),
+                                "incidents",
                                 List.of(),
                                 "events",
                                 List.of(),
@@ -264,8 +271,8 @@ class PagesTest {
                                 timeline,
                                 "events",
                                 List.of(),
-                                "at",
-                                Optional.empty(),
+                                "field",
+                                TimeField.EMPTY,
                                 "selection",
                                 ""));
 
@@ -302,8 +309,8 @@ class PagesTest {
                                 timeline,
                                 "events",
                                 List.of(),
-                                "at",
-                                Optional.empty(),
+                                "field",
+                                TimeField.EMPTY,
                                 "selection",
                                 ""));
 
@@ -384,6 +391,7 @@ class PagesTest {
                 new ConditionPeriod(
                         "QuorumLost",
                         Condition.Severity.CRITICAL,
+                        Optional.empty(),
                         "quorum lost",
                         NOW.minusSeconds(1800),
                         Optional.of(NOW.minusSeconds(900)));
@@ -391,6 +399,7 @@ class PagesTest {
                 new ConditionPeriod(
                         "DiskSlow",
                         Condition.Severity.WARNING,
+                        Optional.empty(),
                         "slow",
                         NOW.minusSeconds(9000),
                         Optional.empty());
@@ -437,6 +446,81 @@ class PagesTest {
                 .contains("dev UNKNOWN", "The status is unknown", "quorate cluster status -c dev");
         // The content security policy would block these.
         assertThat(response.text()).doesNotContain("style=", "<style", "onclick");
+    }
+
+    @Test
+    void clusterPageListsEachIncidentOnceAndTheNewestFirst() throws Exception {
+        new TestState(stateRoot).register("dev");
+        var state = ManagerState.open(stateRoot).clusterDirectory("dev");
+        ConditionPeriod.recordEnded(
+                state,
+                List.of(
+                        condition(Reason.MEMBER_UNHEALTHY, "dev-3 is down", ""),
+                        condition(
+                                Reason.NO_FAILURE_TOLERANCE, "the next failure loses quorum", "")),
+                NOW);
+        ConditionPeriod.recordEnded(
+                state,
+                List.of(Condition.of(Reason.DISK_SLOW, MARKUP).withSince(NOW)),
+                NOW.plusSeconds(600));
+
+        String html = pages().handle(Request.of("/clusters/dev")).text();
+
+        assertThat(text(html))
+                .containsSubsequence(
+                        "Cause 2026-03-01 12:00:00 10m warning /&lt;script&gt;",
+                        "2026-03-01 11:58:30 1m30s degraded dev-3 is down History");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "2026-03-01 11:30",
+                " 2026-03-01 11:30:00 UTC ",
+                "2026-03-01T11:30:00Z",
+                "2026-03-01 12:30+01:00",
+                "2026-03-01 12:30 Europe/Berlin",
+                "now-30m"
+            })
+    void typedTimeSelectsAPlanThatARefreshDoesNotMove(String typed) throws Exception {
+        Response response = submitTime(typed);
+
+        assertThat(response.status()).isEqualTo(200);
+        assertThat(text(response.text())).contains("Restore plan for 2026-03-01 11:30:00 UTC");
+        assertThat(response.text())
+                .contains(
+                        "hx-get=\"/clusters/dev/plan?at=2026-03-01T11:30:00Z\"",
+                        "hx-get=\"/clusters/dev/recovery?range=1h&amp;at=2026-03-01T11:30:00Z\"",
+                        "name=\"range\" value=\"1h\"");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "noon, is not a valid time: use 2026-01-02T03:04:05Z",
+        "<script>, is not a valid time",
+        "2026-02-30 10:00, is not a valid time",
+        "2026-03-01 11:30 Mars, unknown time zone",
+        "2026-03-01 12:30, is in the future: it is now 2026-03-01 12:00:00 UTC",
+        "-999999999-01-01T00:00:00Z, is out of range"
+    })
+    void invalidTimeStaysInTheFieldWithItsProblem(String typed, String problem) throws Exception {
+        Response response = submitTime(typed);
+
+        assertThat(response.status()).isEqualTo(400);
+        assertThat(text(response.text())).containsSubsequence("Time (UTC)", "Error:", problem);
+        assertThat(response.text())
+                .contains("name=\"time\" value=\"" + typed.replace("<", "&lt;"))
+                .doesNotContain("/plan?", "<script>");
+    }
+
+    private Response submitTime(String typed) throws Exception {
+        new TestState(stateRoot).register("dev");
+        Pages now = pages();
+        return new Pages(now.live(), now.activity(), InstantSource.fixed(NOW))
+                .handle(
+                        Request.of(
+                                "/clusters/dev/recovery?range=1h&time="
+                                        + URLEncoder.encode(typed, StandardCharsets.UTF_8)));
     }
 
     @Test
@@ -488,8 +572,6 @@ class PagesTest {
         return new Pages(
                 services.liveStatus(new Metrics("1", services.clock())),
                 services.activity(AgeIdentities.NONE),
-                services.operations(),
-                services.clusters(),
                 services.clock());
     }
 

@@ -7,6 +7,7 @@ import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.backup.KeyHistoryService;
 import dev.quorate.app.backup.Repositories;
+import dev.quorate.app.cluster.OperationService;
 import dev.quorate.app.kube.KubeDeletionService;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.status.FactReader;
@@ -32,6 +33,7 @@ public final class ActivityService {
 
     private final Clusters clusters;
     private final Repositories repositories;
+    private final OperationService operations;
     private final InstantSource clock;
     private final Function<BackupScope, RestoreService> restores;
     private final Function<BackupScope, BackupService> backups;
@@ -48,6 +50,7 @@ public final class ActivityService {
     public ActivityService(
             Clusters clusters,
             Repositories repositories,
+            OperationService operations,
             InstantSource clock,
             Function<BackupScope, RestoreService> restores,
             Function<BackupScope, BackupService> backups,
@@ -60,6 +63,7 @@ public final class ActivityService {
         this.deletions = deletions;
         this.clusters = clusters;
         this.repositories = repositories;
+        this.operations = operations;
         this.clock = clock;
         this.identities = identities;
     }
@@ -91,6 +95,17 @@ public final class ActivityService {
             throws IOException {
         try (var opened = clusters.open(cluster)) {
             return ConditionPeriod.read(opened.state(), from, to);
+        }
+    }
+
+    /// Returns the operations, events and incidents that the state still has.
+    public HistoryReport history(String cluster) throws IOException {
+        try (var opened = clusters.open(cluster)) {
+            List<ConditionPeriod> periods =
+                    ConditionPeriod.read(opened.state(), Instant.EPOCH, clock.instant());
+            boolean archives = opened.spec().backup().archive().isPresent();
+            return new HistoryReport(
+                    operations.history(opened), IncidentPeriod.of(periods, archives));
         }
     }
 

@@ -15,11 +15,13 @@ import java.util.stream.Stream;
 /// A period in which the daemon reported a condition that needed attention.
 ///
 /// @param reason text, because a later release may no longer have the reason
+/// @param subject see [Condition]; empty if there is none, or an earlier release did not record it
 /// @param message the last message of the condition
 /// @param to empty while the condition applies
 public record ConditionPeriod(
         String reason,
         Condition.Severity severity,
+        Optional<String> subject,
         String message,
         Instant from,
         Optional<Instant> to) {
@@ -48,10 +50,25 @@ public record ConditionPeriod(
                 .toList();
     }
 
+    /// Returns the condition, or empty if this release does not have its reason.
+    Optional<Condition> condition() {
+        return Stream.of(Condition.Reason.values())
+                .filter(known -> known.text().equals(reason))
+                .findFirst()
+                .map(known ->
+                        Condition.of(known, subject.orElse(""), message).withSeverity(severity));
+    }
+
+    /// Returns the end, or the end of time while the condition applies.
+    Instant end() {
+        return to.orElse(Instant.MAX);
+    }
+
     private static ConditionPeriod of(Condition condition, Instant now, Optional<Instant> end) {
         return new ConditionPeriod(
                 condition.reason().text(),
                 condition.severity(),
+                Optional.of(condition.subject()).filter(subject -> !subject.isEmpty()),
                 condition.message(),
                 condition.since().orElse(now),
                 end);

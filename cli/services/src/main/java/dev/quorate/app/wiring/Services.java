@@ -221,6 +221,7 @@ public final class Services {
         return new ActivityService(
                 clusters,
                 repositories(),
+                operations(),
                 clock(),
                 this::restores,
                 this::backups,

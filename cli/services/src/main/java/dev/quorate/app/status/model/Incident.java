@@ -41,8 +41,16 @@ public record Incident(
         Optional<Remedy> next) {
     /// Identifies an incident. Members or hosts with the same finding share one, but jobs fail
     /// independently.
-    private record Key(Reason root, String job) {
-        static Key of(Condition condition, Causes causes) {
+    public record Key(Reason root, String job) {
+        /// Returns the incident to which a condition belongs.
+        ///
+        /// @param all the conditions that apply at the same time
+        /// @param archives whether the cluster has an archive
+        public static Key of(Condition condition, List<Condition> all, boolean archives) {
+            return of(condition, new Causes(all, archives));
+        }
+
+        private static Key of(Condition condition, Causes causes) {
             Condition origin = causes.origin(condition);
             if (causes.concernsMembers(origin)) {
                 return new Key(Reason.MEMBER_UNHEALTHY, "");
@@ -73,7 +81,10 @@ public record Incident(
                 .toList();
     }
 
-    private static Incident of(Reason root, List<Condition> group, Optional<Context> context) {
+    /// Describes conditions that are known to be one incident.
+    ///
+    /// @param group most severe first
+    public static Incident of(Reason root, List<Condition> group, Optional<Context> context) {
         List<Condition> faults = faults(root, group);
         // If no member can be used, their own conditions would only repeat why.
         boolean general =

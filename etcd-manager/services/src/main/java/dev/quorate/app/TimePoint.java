@@ -1,4 +1,4 @@
-package dev.quorate.cli.option;
+package dev.quorate.app;
 
 import dev.quorate.manager.spec.value.DurationText;
 
@@ -10,10 +10,10 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 
-/// Parses a time with an offset or a time zone, or a relative time such as `now-15m`. A time
-/// without a zone is ambiguous and is rejected.
+/// Parses a time with an offset or a time zone, or a relative time such as `now-15m`.
 public final class TimePoint {
     private static final Pattern AGO = Pattern.compile("now-(.+)");
     private static final Pattern WITH_ZONE =
@@ -21,12 +21,28 @@ public final class TimePoint {
 
     private TimePoint() {}
 
-    /// Parses a time.
+    /// Parses a time. A time without a zone is ambiguous and is rejected.
     ///
     /// @param now the reference for relative times
     /// @param localZone the local time zone, used only in error messages
     /// @throws IllegalArgumentException with a message that suggests a valid form
     public static Instant parse(String text, Instant now, ZoneId localZone) {
+        return parse(
+                text,
+                now,
+                local -> {
+                    throw new IllegalArgumentException(
+                            "'%s' has no time zone: use %s for UTC, or for %s use %s"
+                                    .formatted(
+                                            text,
+                                            local.atOffset(ZoneOffset.UTC),
+                                            localZone,
+                                            local.atZone(localZone).toOffsetDateTime()));
+                });
+    }
+
+    private static Instant parse(
+            String text, Instant now, Function<LocalDateTime, Instant> withoutZone) {
         var ago = AGO.matcher(text);
         if (ago.matches()) {
             return now.minus(DurationText.parse(ago.group(1)).duration());
@@ -40,15 +56,15 @@ public final class TimePoint {
                 var zone = zoned.group(2) == null ? zoned.group(3) : zoned.group(2);
                 return in(zone(zone), local(zoned.group(1)));
             }
-            var local = local(text);
-            throw new IllegalArgumentException(
-                    "'%s' has no time zone: use %s for UTC, or for %s use %s"
-                            .formatted(
-                                    text,
-                                    local.atOffset(ZoneOffset.UTC),
-                                    localZone,
-                                    local.atZone(localZone).toOffsetDateTime()));
+            return withoutZone.apply(local(text));
         }
+    }
+
+    /// Parses a time from a field whose label says that it is in UTC, unless it names another zone.
+    ///
+    /// @throws IllegalArgumentException with a message that suggests a valid form
+    public static Instant parseUtc(String text, Instant now) {
+        return parse(text, now, local -> local.toInstant(ZoneOffset.UTC));
     }
 
     private static LocalDateTime local(String text) {

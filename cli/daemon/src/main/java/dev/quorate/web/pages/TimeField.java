@@ -1,0 +1,55 @@
+package dev.quorate.web.pages;
+
+import dev.quorate.app.TimePoint;
+import dev.quorate.web.Request;
+
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.Optional;
+
+/// The field for the time of a restore plan.
+///
+/// @param text what the field shows
+/// @param at the selected time; empty if there is none, or the text is invalid
+/// @param problem why the text is invalid
+record TimeField(String text, Optional<Instant> at, Optional<String> problem) {
+    static final TimeField EMPTY = new TimeField("", Optional.empty(), Optional.empty());
+
+    /// Reads `time`, which the operator has typed, or else `at`, which comes from a link.
+    static TimeField of(Request request, Instant now) {
+        Optional<String> typed = request.parameter("time");
+        if (typed.isPresent()) {
+            return parse(typed.get().strip(), now);
+        }
+        return TimeRange.instant(request, "at")
+                .map(at -> valid(TimeRange.second(at), at))
+                .orElse(EMPTY);
+    }
+
+    private static TimeField parse(String text, Instant now) {
+        try {
+            Instant at = Instant.ofEpochMilli(TimePoint.parseUtc(text, now).toEpochMilli());
+            if (at.isAfter(now)) {
+                return invalid(
+                        text,
+                        "'%s' is in the future: it is now %s UTC"
+                                .formatted(text, TimeRange.second(now)));
+            }
+            return valid(text, at);
+        } catch (IllegalArgumentException malformed) {
+            return invalid(text, String.valueOf(malformed.getMessage()));
+        } catch (DateTimeException | ArithmeticException overflow) {
+            return invalid(
+                    text,
+                    "'%s' is out of range: use a time in the recovery window".formatted(text));
+        }
+    }
+
+    private static TimeField valid(String text, Instant at) {
+        return new TimeField(text, Optional.of(at), Optional.empty());
+    }
+
+    private static TimeField invalid(String text, String problem) {
+        return new TimeField(text, Optional.empty(), Optional.of(problem));
+    }
+}
