@@ -32,6 +32,7 @@ class StoredFormatsTest {
             List.of(
                     "app.activity.BackupResults",
                     "app.activity.ConditionPeriod",
+                    "app.activity.DeletionSpikes$Reported",
                     "app.activity.PrefixWrites",
                     "app.status.model.PerformanceReport",
                     "app.backup.ClaimService$HostAttempt",

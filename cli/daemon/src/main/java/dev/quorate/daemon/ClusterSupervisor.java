@@ -10,6 +10,7 @@ import dev.quorate.app.automation.DaemonLock;
 import dev.quorate.app.automation.RemoteProbes;
 import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.notify.DaemonConfig;
+import dev.quorate.app.notify.MassDeletionAlerts;
 import dev.quorate.app.notify.RpoGrace;
 import dev.quorate.app.status.ServiceStatus;
 import dev.quorate.app.status.model.Condition;
@@ -97,6 +98,7 @@ final class ClusterSupervisor implements AutoCloseable {
             Worker renewing,
             Worker checking,
             Worker comparing,
+            Worker deletions,
             ConditionMonitor conditions,
             String uid) {
         void end() {
@@ -104,13 +106,14 @@ final class ClusterSupervisor implements AutoCloseable {
             renewing.stop();
             checking.stop();
             comparing.stop();
+            deletions.stop();
         }
 
         void await() throws InterruptedException {
             reconciling.await(STOP_TIMEOUT);
             renewing.await(STOP_TIMEOUT);
             checking.await(STOP_TIMEOUT);
-            // The comparison changes nothing in the cluster, so a slow one is not awaited.
+            // The other workers change nothing in the cluster, so a slow one is not awaited.
         }
     }
 
@@ -351,6 +354,7 @@ final class ClusterSupervisor implements AutoCloseable {
                         () -> automation.reconcile(state, collector, binaries),
                         collector::progressed,
                         collector::failed);
+        var deletions = notifier.massDeletions(state, () -> automation.open(state));
         running.put(
                 name,
                 new Running(
@@ -373,6 +377,14 @@ final class ClusterSupervisor implements AutoCloseable {
                                 name,
                                 COMPARISON_RETRY,
                                 () -> automation.compareData(state)),
+                        Worker.periodic(
+                                "deletions",
+                                name,
+                                MassDeletionAlerts.INTERVAL,
+                                () ->
+                                        deletions.check(
+                                                collector.lastView(),
+                                                automation.clock().instant())),
                         conditions,
                         uid));
         backups.start(state, collector);

@@ -1,8 +1,10 @@
 package dev.quorate.daemon;
 
 import dev.quorate.Backoff;
+import dev.quorate.app.activity.PerformanceRecorder;
 import dev.quorate.app.notify.ClusterCheck;
 import dev.quorate.app.notify.DaemonConfig;
+import dev.quorate.app.notify.MassDeletionAlerts;
 import dev.quorate.app.notify.Outbox;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Incident;
@@ -63,6 +65,12 @@ final class Notifier implements AutoCloseable {
             Supplier<Optional<Incident.Context>> present) {
         var check = ClusterCheck.of(state, found, incidents, present, config, clock.instant());
         outboxes.forEach(outbox -> outbox.update(check));
+    }
+
+    /// Returns the task that queues an alert for each mass deletion in a cluster.
+    MassDeletionAlerts massDeletions(StoredClusterState state, PerformanceRecorder.Opener opener) {
+        return new MassDeletionAlerts(
+                state, opener, config, alert -> outboxes.forEach(outbox -> outbox.announce(alert)));
     }
 
     /// Leaves a cluster's alerts to another daemon.

@@ -7,6 +7,7 @@ import static dev.quorate.tests.local.adoption.SnapshotComparison.keysIn;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.tests.local.alerts.Receiver;
 import dev.quorate.tests.local.installation.Guide;
 import dev.quorate.tests.local.installation.PageReader;
 import dev.quorate.tests.support.CommandRun;
@@ -128,6 +129,10 @@ class HelmInstallIT {
         assertThat(reader.follow(page, "Check that backups work"))
                 .contains("verified against the cluster", "3/3 healthy", "encrypted");
         assertThat(reader.follow(page, "Move the kit and test it")).contains("Drill passed");
+        try (var receiver = new Receiver(kubernetes.minio().endpoint().getHost())) {
+            reader.follow(receiver.fill(page), "Prepare for production");
+            receiver.awaitTestAndHeartbeat();
+        }
 
         Files.writeString(directory.resolve("prod.kit"), kit);
         etcd.etcdctl("del", "/app/greeting");

@@ -2,6 +2,7 @@ package dev.quorate.tests.hosts.packaging;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.tests.local.alerts.Receiver;
 import dev.quorate.tests.local.installation.Guide;
 import dev.quorate.tests.support.AdoptedRelease;
 import dev.quorate.tests.support.CommandRun;
@@ -150,6 +151,14 @@ class AnsibleRoleIT {
             assertThat(play(playbook, "").expect(2).out()).contains("the role never gives");
             assertThat(storedSpec(manager))
                     .contains("30d", saved.replaceFirst("(?s).*backup-recipient: (\\w+).*", "$1"));
+
+            try (var receiver = new Receiver(hosts.bridgeAddress())) {
+                String notifying =
+                        longer + receiver.fill(page).section("Prepare for production").yaml();
+                play(notifying, "").expect(0);
+                receiver.awaitTestAndHeartbeat();
+                assertThat(play(notifying, "").expect(0).out()).contains("changed=0 ");
+            }
         }
     }
 

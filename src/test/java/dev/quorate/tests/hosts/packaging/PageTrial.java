@@ -2,8 +2,7 @@ package dev.quorate.tests.hosts.packaging;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.net.httpserver.HttpServer;
-
+import dev.quorate.tests.local.alerts.Receiver;
 import dev.quorate.tests.local.installation.Guide;
 import dev.quorate.tests.local.installation.PageReader;
 import dev.quorate.tests.support.AdoptedRelease;
@@ -16,62 +15,43 @@ import dev.quorate.tests.support.hosts.TestHosts;
 import org.awaitility.Awaitility;
 
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CopyOnWriteArrayList;
 
-/// A page of `docs/start` with a store and a webhook, and the steps that these pages share.
+/// A page of `docs/start` with a store, a webhook and a heartbeat, and the steps that these pages
+/// share.
 final class PageTrial implements AutoCloseable {
     private static final String DELETIONS = "quorate backup log -c prod --deleted /app/";
     static final String GREETING = "quorate etcdctl -c prod -- get /app/greeting";
 
-    private final List<String> notifications = new CopyOnWriteArrayList<>();
     private final TestHosts hosts;
     private final Path directory;
     private final MinioServer s3;
-    private final HttpServer webhook;
+    private final Receiver receiver;
     private final Guide page;
     private String kit = "";
 
-    /// Starts the store and the webhook, and fills their addresses into the page.
+    /// Starts the store and the receiver, and fills their addresses into the page.
     PageTrial(String name, TestHosts hosts, Path directory)
             throws IOException, InterruptedException {
         this.hosts = hosts;
         this.directory = directory;
         s3 = new MinioServer(directory.resolve("minio"), hosts.bridgeAddress());
         s3.admin().createBucket(request -> request.bucket("etcd-backups"));
-        webhook = HttpServer.create(new InetSocketAddress(hosts.bridgeAddress(), 0), 0);
-        webhook.createContext(
-                "/",
-                exchange -> {
-                    notifications.add(
-                            new String(
-                                    exchange.getRequestBody().readAllBytes(),
-                                    StandardCharsets.UTF_8));
-                    exchange.sendResponseHeaders(204, -1);
-                    exchange.close();
-                });
-        webhook.start();
+        receiver = new Receiver(hosts.bridgeAddress());
         page =
-                Guide.read("docs/start/%s.md".formatted(name))
-                        .with("=ACCESS_KEY", "=" + MinioServer.ROOT.accessKeyId())
-                        .with("=SECRET_KEY", "=" + MinioServer.ROOT.secretAccessKey())
-                        .with(
-                                "--store s3://etcd-backups",
-                                "--store s3://etcd-backups" + s3Options())
-                        .with("192.0.2.1", hosts.bridgeAddress())
-                        .with(
-                                "https://hooks.example.com",
-                                "http://%s:%d"
-                                        .formatted(
-                                                hosts.bridgeAddress(),
-                                                webhook.getAddress().getPort()));
+                receiver.fill(
+                        Guide.read("docs/start/%s.md".formatted(name))
+                                .with("=ACCESS_KEY", "=" + MinioServer.ROOT.accessKeyId())
+                                .with("=SECRET_KEY", "=" + MinioServer.ROOT.secretAccessKey())
+                                .with(
+                                        "--store s3://etcd-backups",
+                                        "--store s3://etcd-backups" + s3Options())
+                                .with("192.0.2.1", hosts.bridgeAddress()));
     }
 
     Guide page() {
@@ -140,7 +120,7 @@ final class PageTrial implements AutoCloseable {
 
     void prepareForProduction(PageReader reader) {
         reader.follow(page, "Prepare for production");
-        assertThat(notifications).anyMatch(body -> body.contains("QuorateTest"));
+        receiver.awaitTestAndHeartbeat();
     }
 
     void restoreDeletedKeys(PageReader reader) {
@@ -166,7 +146,7 @@ final class PageTrial implements AutoCloseable {
                 .atMost(Duration.ofMinutes(4))
                 .until(
                         () ->
-                                notifications.stream()
+                                receiver.bodies("/etcd").stream()
                                         .filter(body -> body.contains(command))
                                         .findFirst(),
                         Optional::isPresent)
@@ -185,7 +165,7 @@ final class PageTrial implements AutoCloseable {
 
     @Override
     public void close() {
-        webhook.stop(0);
+        receiver.close();
         s3.close();
     }
 }

@@ -81,8 +81,10 @@ class ChecklistIT {
                                         .formatted(BUCKET, server.endpoint()),
                                 "--recovery-kit FILE",
                                 "--recovery-kit prod.kit",
-                                "url: URL",
-                                "url: '%s'".formatted(receiver.url("/hook"))),
+                                "webhook: {url: URL",
+                                "webhook: {url: '%s'".formatted(receiver.url("/hook")),
+                                "heartbeat: {url: URL",
+                                "heartbeat: {url: '%s'".formatted(receiver.url("/ping"))),
                         this::takeWithOtherProgram);
         CommandRun first = quorate.run("doctor", "-c", "prod");
         assertThat(first.out())
@@ -105,9 +107,12 @@ class ChecklistIT {
                         "recovery kit",
                         "daemon",
                         "notifications",
+                        "heartbeat",
                         "objectives",
                         "first drill",
                         "scheduled drills");
+        await("a heartbeat").atMost(Receiver.DEADLINE).until(() -> receiver.wasCalled("/ping"));
+
         quorate.succeed(
                 "backup", "schedule", "pause", "drill", "-c", "prod", "--reason", "test", "--yes");
         operator.follow("scheduled drills");
@@ -157,7 +162,8 @@ class ChecklistIT {
                                                             rule.defaultRetention(retention))));
         } else {
             return step.matches(
-                    "as the bucket's administrator.*|aws s3api put-bucket-versioning .*");
+                    "create a check at .*|as the bucket's administrator.*|aws s3api"
+                            + " put-bucket-versioning .*");
         }
         return true;
     }

@@ -100,8 +100,7 @@ class NotificationsIT {
                                     .at("/annotations/runbook_url")
                                     .asString())
                     .endsWith("/conditions.md#quorumlost");
-            assertThat(own.at("/annotations/runbook_url").asString())
-                    .endsWith("/conditions.md#quorumlost");
+            assertThat(own.toString()).doesNotContain("runbook_url");
             receiver.await("/rules", "EtcdMajorityDown", "firing");
             assertThat(receiver.alerts("/hook", "QuorateArchiveFailing")).isEmpty();
             assertThat(receiver.alerts("/hook", "QuorateNoFailureTolerance")).isEmpty();
@@ -293,6 +292,78 @@ class NotificationsIT {
         assertThat(receiver.calls("/hook"))
                 .extracting(call -> call.body().path("groupKey").asString())
                 .containsExactlyInAnyOrder("prod/RepairPaused", "prod/Members", "prod/Members");
+    }
+
+    @Test
+    void massDeletionIsSentOnceWithACommandThatFindsIt() throws Exception {
+        quorate.create("prod", 1, "3.6.16");
+        putKeys(120);
+        configure(
+                """
+                notifications:
+                  - webhook: {url: "%s"}
+                  - slack: {url: "%s"}
+                  - alertmanager: {urls: ["%s"]}
+                massDeletions: true
+                heartbeat: {url: "%s", every: 1s}
+                """,
+                receiver.url("/hook"),
+                receiver.url("/s3cret"),
+                receiver.url(""),
+                receiver.url("/ping"));
+        var daemon = quorate.start("daemon", "run", "--listen", "off");
+        awaitHeartbeat();
+        quorate.succeed("backup", "now", "-c", "prod", "--wait");
+        await("the archiver")
+                .atMost(DEADLINE)
+                .until(() ->
+                        quorate.run("cluster", "status", "-c", "prod", "-o", "json")
+                                .json()
+                                .findPath("archiving")
+                                .asBoolean(false));
+
+        quorate.succeedInSubprocess("etcdctl", "-c", "prod", "--", "del", "--prefix", "/orders/");
+
+        var alert = receiver.await("/hook", "QuorateMassDeletion", "firing");
+        assertThat(alert.at("/labels/severity").asString()).isEqualTo("info");
+        assertThat(alert.at("/annotations/summary").asString())
+                .contains("120 keys were deleted", "from revision 3 on");
+        assertThat(alert.toString()).doesNotContain("orders");
+        String command =
+                alert.at("/annotations/description").asString().lines().findFirst().orElseThrow();
+        var found =
+                quorate.succeed(command.replace("Run: quorate ", "").replace("''", "").split(" "));
+        assertThat(found.out() + found.err())
+                .contains("/orders/", "quorate restore keys", "--to-revision 2");
+        assertThat(quorate.run("cluster", "status", "-c", "prod").out()).contains("HEALTHY");
+
+        daemon.kill();
+        quorate.start("daemon", "run", "--listen", "off");
+        awaitHeartbeat();
+        for (String path : List.of("/hook", "/s3cret", "/api/v2/alerts")) {
+            await(path)
+                    .during(Duration.ofSeconds(6))
+                    .atMost(DEADLINE)
+                    .until(() ->
+                            receiver.calls(path).stream()
+                                            .filter(call ->
+                                                    call.body()
+                                                            .toString()
+                                                            .contains("keys were deleted"))
+                                            .count()
+                                    == 1);
+        }
+        assertThat(daemon.errors()).doesNotContain("s3cret");
+    }
+
+    /// Writes the keys in one transaction.
+    private void putKeys(int count) throws IOException, InterruptedException {
+        String script =
+                "{ echo; seq -f 'put /orders/%%g paid' %d; echo; echo; } | \"$@\"".formatted(count);
+        quorate.startThrough(
+                        List.of("sh", "-c", script, "sh"), "etcdctl", "-c", "prod", "--", "txn")
+                .await()
+                .expect(0);
     }
 
     private void awaitHeartbeat() {

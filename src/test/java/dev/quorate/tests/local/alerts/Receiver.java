@@ -2,6 +2,8 @@ package dev.quorate.tests.local.alerts;
 
 import com.sun.net.httpserver.HttpServer;
 
+import dev.quorate.tests.local.installation.Guide;
+
 import org.awaitility.Awaitility;
 
 import tools.jackson.databind.JsonNode;
@@ -29,6 +31,11 @@ public final class Receiver implements AutoCloseable {
         this(HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0));
     }
 
+    /// Listens at an address that test hosts can reach.
+    public Receiver(String address) throws IOException {
+        this(HttpServer.create(new InetSocketAddress(address, 0), 0));
+    }
+
     Receiver(HttpServer server) {
         this.server = server;
         server.createContext(
@@ -53,7 +60,9 @@ public final class Receiver implements AutoCloseable {
     }
 
     String address() {
-        return "127.0.0.1:" + server.getAddress().getPort();
+        return server.getAddress().getAddress().getHostAddress()
+                + ":"
+                + server.getAddress().getPort();
     }
 
     public String url(String path) {
@@ -66,6 +75,22 @@ public final class Receiver implements AutoCloseable {
 
     public boolean wasCalled(String path) {
         return !calls(path).isEmpty();
+    }
+
+    /// Fills this server into the webhook and the heartbeat of a start page.
+    public Guide fill(Guide page) {
+        return page.with("https://hooks.example.com", url(""))
+                .with("https://ping.example.com", url(""));
+    }
+
+    /// Waits for the test notification and the heartbeat of a page from [#fill].
+    public void awaitTestAndHeartbeat() {
+        await("/etcd", "QuorateTest", "firing");
+        Awaitility.await("a heartbeat").atMost(DEADLINE).until(() -> wasCalled("/abc"));
+    }
+
+    public List<String> bodies(String path) {
+        return calls(path).stream().map(call -> call.body().toString()).toList();
     }
 
     List<Call> calls(String path) {

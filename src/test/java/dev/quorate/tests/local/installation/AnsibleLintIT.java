@@ -18,7 +18,8 @@ class AnsibleLintIT {
     @Test
     void hasNoFindings() throws Exception {
         Workstation controller = Workstation.withAnsible(directory);
-        String playbook = Guide.read("docs/start/ansible.md").yaml();
+        Guide page = Guide.read("docs/start/ansible.md");
+        String playbook = page.yaml() + page.section("Prepare for production").yaml();
         Files.writeString(directory.resolve("quorate.yml"), playbook);
 
         CommandRun lint =

@@ -252,8 +252,7 @@ final class RestoreAdvisor {
     /// Follows a spike in the order of the list, and returns the first minute that is close to the
     /// steady rate. That minute is included because a burst may have only a few deletions in it.
     static Minute edge(List<Minute> minutes, Minute spike) {
-        var sorted = minutes.stream().map(Minute::deletes).sorted().toList();
-        long steady = sorted.get((sorted.size() - 1) / 2);
+        long steady = steadyRate(minutes);
         long limit = steady + (spike.deletes() - steady) / 10;
         var edge = spike;
         for (var next : minutes.stream().dropWhile(m -> m.number() != spike.number()).toList()) {
@@ -262,6 +261,12 @@ final class RestoreAdvisor {
             edge = open && adjacent && counts(next, spike) ? next : edge;
         }
         return edge;
+    }
+
+    /// Returns the median of the deletions per minute.
+    static long steadyRate(List<Minute> minutes) {
+        var sorted = minutes.stream().map(Minute::deletes).sorted().toList();
+        return sorted.get((sorted.size() - 1) / 2);
     }
 
     private static boolean counts(Minute minute, Minute spike) {

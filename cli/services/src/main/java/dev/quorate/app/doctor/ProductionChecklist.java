@@ -67,9 +67,16 @@ final class ProductionChecklist {
         // A pod has no state to recover: its spec and its key are in Kubernetes.
         items.add(ClusterRegistry.hasGivenKey(cluster) ? encryption() : recoveryKit());
         controlPlaneFiles().ifPresent(items::add);
+        Alerting alerting = Alerting.ofStatus(cluster.managerState());
         // An RPO would be missed until the daemon runs.
         items.addAll(
-                List.of(daemon(), notifications(), objectives(), firstDrill(), scheduledDrills()));
+                List.of(
+                        daemon(),
+                        notifications(alerting),
+                        heartbeat(alerting),
+                        objectives(),
+                        firstDrill(),
+                        scheduledDrills()));
         spareHost().ifPresent(items::add);
         return items;
     }
@@ -191,26 +198,51 @@ final class ProductionChecklist {
         return item.ok("running");
     }
 
-    private CheckResult notifications() throws IOException {
+    private CheckResult notifications(Alerting alerting) {
         var item = new Item("notifications", "a channel, or Prometheus");
-        Alerting alerting = Alerting.ofStatus(cluster.managerState());
         List<String> channels =
                 alerting.destinations().map(Alerting.Destinations::channels).orElse(List.of());
         if (!channels.isEmpty()) {
             return item.ok(String.join(", ", channels));
         }
+        return missing(
+                item,
+                alerting,
+                "no channel; ignore this if Prometheus alerts you",
+                setInDaemonConfig("notifications: [{webhook: {url: URL}}]")
+                        .then(Subcommand.DAEMON_NOTIFY_TEST.run()));
+    }
+
+    private CheckResult heartbeat(Alerting alerting) {
+        var item = new Item("heartbeat", "a URL, or Prometheus");
+        Optional<String> url = alerting.destinations().flatMap(Alerting.Destinations::heartbeat);
+        if (url.isPresent()) {
+            return item.ok(url.get());
+        }
+        return missing(
+                item,
+                alerting,
+                "none, so nothing reports the loss of this machine; ignore this if Prometheus does",
+                Remedy.check(
+                                "create a check at a dead man's switch, such as Healthchecks, and"
+                                        + " copy its URL")
+                        .then(setInDaemonConfig("heartbeat: {url: URL}")));
+    }
+
+    /// Returns the note for a setting that the daemon lacks. A problem of `daemon.yaml` comes
+    /// first.
+    private static CheckResult missing(Item item, Alerting alerting, String value, Remedy add) {
         if (alerting.remedy().isPresent() || alerting.destinations().isEmpty()) {
             return item.note(
                     String.join("; ", alerting.warnings()),
                     alerting.remedy().orElse(Subcommand.DAEMON_STATUS.run()));
         }
+        return item.note(value, add.then(Remedy.restartDaemon("to apply " + DaemonConfig.FILE)));
+    }
 
+    private Remedy setInDaemonConfig(String setting) {
         Path file = cluster.managerState().root().resolve(DaemonConfig.FILE);
-        return item.note(
-                "no channel; ignore this if Prometheus alerts you",
-                Remedy.check("in %s, set notifications: [{webhook: {url: URL}}]".formatted(file))
-                        .then(Subcommand.DAEMON_NOTIFY_TEST.run())
-                        .then(Remedy.restartDaemon("to apply " + DaemonConfig.FILE)));
+        return Remedy.check("in %s, set %s".formatted(file, setting));
     }
 
     private CheckResult objectives() throws IOException {

@@ -34,11 +34,22 @@ public record Alert(
     /// The annotation with the repair that the daemon has announced.
     static final String ACTION = "action";
 
+    static final String RUNBOOK = "runbook_url";
+
     static final Set<String> OWN_LABELS =
             Set.of(INCIDENT, "alertname", "cluster", "condition", "severity", "subject", "type");
 
     /// A message that a receiver rejects as too large would block all later ones.
     private static final int SUMMARY_MAX = 1000;
+
+    /// Drops a link to a file, which a receiver cannot open. Version 0.1.0 has stored such links in
+    /// outboxes, and `runbookUrl` may still have one.
+    public Alert {
+        if (annotations.getOrDefault(RUNBOOK, "").startsWith("file:")) {
+            annotations = new TreeMap<>(annotations);
+            annotations.remove(RUNBOOK);
+        }
+    }
 
     /// @param name the value of [#INCIDENT]
     static Alert of(ClusterCheck check, String name, Condition condition, Incident incident) {
@@ -57,7 +68,9 @@ public record Alert(
             labels.put("subject", condition.subject());
         }
         var annotations = text(check, condition, incident);
-        annotations.put("runbook_url", check.config().runbookUrl().of(condition.reason()));
+        check.config()
+                .runbookUrl()
+                .ifPresent(page -> annotations.put(RUNBOOK, page.of(condition.reason())));
         var since = condition.since().filter(now::isAfter).orElse(now);
         return new Alert(labels, annotations, since, Optional.empty());
     }

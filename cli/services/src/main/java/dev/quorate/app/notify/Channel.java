@@ -8,8 +8,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /// A destination of notifications.
 public sealed interface Channel {
@@ -44,6 +48,63 @@ public sealed interface Channel {
         @Override
         public void send(List<Alert> alerts, Instant now) throws IOException {
             url.send(json(Alert.webhookBody(alerts)));
+        }
+    }
+
+    /// Posts a message to an incoming webhook of Slack or Mattermost.
+    record Slack(ReceiverUrl url) implements Channel {
+        @Override
+        public String name() {
+            return "slack " + url;
+        }
+
+        @Override
+        public String destination() {
+            return "slack " + url.uri();
+        }
+
+        @Override
+        public void send(List<Alert> alerts, Instant now) throws IOException {
+            // By default, Slack turns each address into a link, also that of a file store.
+            url.send(json(Map.of("text", text(alerts.getFirst()), "parse", "none")));
+        }
+
+        private static String text(Alert alert) {
+            String state = alert.endsAt().isEmpty() ? alert.label("severity") : alert.status();
+            var lines = new ArrayList<String>();
+            lines.add(
+                    "[%s] %s"
+                            .formatted(
+                                    state,
+                                    escaped(alert.annotations().getOrDefault("summary", ""))));
+
+            String description = alert.annotations().get("description");
+            if (description != null) {
+                // In a code block, no character of a command counts as formatting.
+                lines.add("```\n" + escaped(description) + "\n```");
+            }
+            String labels =
+                    new TreeMap<>(alert.labels())
+                            .entrySet().stream()
+                                    .filter(label -> !Alert.OWN_LABELS.contains(label.getKey()))
+                                    .map(label -> label.getKey() + "=" + label.getValue())
+                                    .collect(Collectors.joining(", "));
+            if (!labels.isEmpty()) {
+                lines.add(escaped(labels));
+            }
+            String runbook = alert.annotations().get(Alert.RUNBOOK);
+            if (runbook != null && alert.endsAt().isEmpty()) {
+                lines.add("<" + escaped(runbook) + "|Runbook>");
+            }
+            return String.join("\n", lines);
+        }
+
+        /// Keeps a quoted error from becoming a link or a mention, or from ending a code block.
+        private static String escaped(String text) {
+            return text.replace("&", "&amp;")
+                    .replace("<", "&lt;")
+                    .replace(">", "&gt;")
+                    .replace("```", "'''");
         }
     }
 

@@ -27,10 +27,12 @@ import java.util.TreeMap;
 /// The contents of `daemon.yaml` in the state directory.
 ///
 /// @param labels added to every alert
+/// @param massDeletions whether a mass deletion causes a notification
 public record DaemonConfig(
         List<Channel> channels,
         Map<String, String> labels,
-        RunbookUrl runbookUrl,
+        Optional<RunbookUrl> runbookUrl,
+        boolean massDeletions,
         Optional<Heartbeat> heartbeat,
         DaemonOptions options) {
     public static final String FILE = "daemon.yaml";
@@ -40,7 +42,8 @@ public record DaemonConfig(
             new DaemonConfig(
                     List.of(),
                     Map.of(),
-                    RunbookUrl.INSTALLED,
+                    Optional.empty(),
+                    false,
                     Optional.empty(),
                     DaemonOptions.NONE);
 
@@ -50,17 +53,18 @@ public record DaemonConfig(
                     "notifications",
                     "labels",
                     "runbookUrl",
+                    "massDeletions",
                     "heartbeat",
                     "listen",
                     "identities",
                     "tls",
                     "logFormat");
     private static final SectionSchema CHANNEL =
-            schema("notifications[]", "webhook", "alertmanager", "command");
+            schema("notifications[]", "slack", "webhook", "alertmanager", "command");
     private static final Field.Rule<ReceiverUrl> URL = value -> ReceiverUrl.parse(value.text());
     private static final String URL_REMEDY = "use a URL such as \"https://hooks.example.com/etcd\"";
     private static final String CHANNEL_REMEDY =
-            "give each list item one of webhook, alertmanager and command";
+            "give each list item one of slack, webhook, alertmanager and command";
 
     /// The URL of a dead man's switch, and the interval between calls.
     public record Heartbeat(ReceiverUrl url, Duration every) {}
@@ -132,6 +136,8 @@ public record DaemonConfig(
                 channels.stream().distinct().toList(),
                 root.field("labels").map(DaemonConfig::labels).orElse(Map.of()),
                 runbookUrl(root),
+                root.optional("massDeletions", YamlNode.Scalar::asBoolean, "use true or false")
+                        .orElse(false),
                 root.section("heartbeat", schema("heartbeat", "url", "every"))
                         .flatMap(DaemonConfig::heartbeat),
                 DaemonOptions.decode(root));
@@ -139,6 +145,9 @@ public record DaemonConfig(
 
     private static List<Channel> channels(Section item) {
         var channels = new ArrayList<Channel>();
+        item.section("slack", schema("slack", "url"))
+                .flatMap(slack -> slack.require("url", URL, "use the URL of an incoming webhook"))
+                .ifPresent(url -> channels.add(new Channel.Slack(url)));
         item.section("webhook", schema("webhook", "url"))
                 .flatMap(webhook -> webhook.require("url", URL, URL_REMEDY))
                 .ifPresent(url -> channels.add(new Channel.Webhook(url)));
@@ -173,10 +182,9 @@ public record DaemonConfig(
         return labels;
     }
 
-    private static RunbookUrl runbookUrl(Section root) {
+    private static Optional<RunbookUrl> runbookUrl(Section root) {
         var remedy = "use a URL such as \"https://docs.example.com/reference/conditions.html\"";
-        return root.optional("runbookUrl", value -> RunbookUrl.parse(value.text()), remedy)
-                .orElse(RunbookUrl.INSTALLED);
+        return root.optional("runbookUrl", value -> RunbookUrl.parse(value.text()), remedy);
     }
 
     private static Optional<Heartbeat> heartbeat(Section section) {

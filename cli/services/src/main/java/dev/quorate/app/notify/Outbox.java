@@ -85,6 +85,11 @@ public final class Outbox {
         }
     }
 
+    /// Queues an alert that is sent once, and has no resolution.
+    public synchronized void announce(Alert alert) {
+        change(() -> List.of(alert));
+    }
+
     private synchronized List<OpenIncident> open() {
         return incidents.open();
     }

@@ -7,10 +7,6 @@ import java.util.Locale;
 
 /// The address of `docs/reference/conditions.md`, which has an entry for each reason.
 public record RunbookUrl(URI page) {
-    /// The project has no public site, so the default is the copy in the packages.
-    public static final RunbookUrl INSTALLED =
-            parse("file:///usr/share/doc/quorate/docs/reference/conditions.md");
-
     static RunbookUrl parse(String text) {
         if (!text.matches("(https?|file)://[^#\\s]+")) {
             throw new IllegalArgumentException(

@@ -313,10 +313,7 @@ public record FactReader(
         if (!inDaemon) {
             return recipients.isEmpty() ? BackupKey.UNENCRYPTED : BackupKey.IDENTITY;
         }
-        return DaemonRecipients.file(state)
-                .readIfValid()
-                .orElse(new DaemonRecipients(List.of()))
-                .adviceFor(recipients, state.hasRecoveryKit(), Machine.current().place());
+        return DaemonRecipients.adviceFor(state, recipients);
     }
 
     private ClusterFacts.ManagerFacts manager(ClusterSpec spec, ClusterView view)

@@ -41,10 +41,12 @@ class DaemonConfigTest {
         assertThat(config.channels())
                 .extracting(Channel::name)
                 .containsExactly(
+                        "slack https://hooks.slack.com",
                         "webhook https://hooks.example.com",
                         "alertmanager http://alertmanager-1.example.com:9093",
                         "alertmanager http://alertmanager-2.example.com:9093",
                         "command /usr/local/bin/page-me");
+        assertThat(config.massDeletions()).isTrue();
         assertThat(config.labels()).containsEntry("site", "eu-1");
         assertThat(config.heartbeat().orElseThrow().every()).isEqualTo(Duration.ofMinutes(1));
     }
@@ -78,6 +80,8 @@ class DaemonConfigTest {
                     notifications: [{webhook: {url: "http://h:99999/"}}]  | is not an http or https URL
                     notifications: [{webhook: "http://h/s3cret"}]         | expected a mapping
                     notifications: [{webhook: {}}]                        | webhook.url: is missing
+                    notifications: [{slack: {url: "h/services/s3cret"}}]  | slack.url: is not an http or https URL
+                    massDeletions: 100                                    | massDeletions
                     notifications: [{alertmanager: {url: "http://h"}}]    | did you mean urls?
                     notifications: [{command: [page-me, s3cret]}]         | not an absolute path
                     notifications: [{command: /bin/true}]                 | expected a non-empty list
@@ -105,8 +109,12 @@ class DaemonConfigTest {
     void alertsLinkToTheEntryOfTheirCondition() throws IOException {
         assertThat(runbookUrlOfAlert(read("runbookUrl: https://example.com/conditions.html")))
                 .isEqualTo("https://example.com/conditions.html#quorumlost");
-        assertThat(runbookUrlOfAlert(read("labels: {site: a}")))
-                .isEqualTo("file:///usr/share/doc/quorate/docs/reference/conditions.md#quorumlost");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"labels: {site: a}", "runbookUrl: file:///docs/conditions.md"})
+    void alertsNeverLinkToAFile(String text) throws IOException {
+        assertThat(runbookUrlOfAlert(read(text))).isEmpty();
     }
 
     private static String runbookUrlOfAlert(DaemonConfig config) {

@@ -5,9 +5,11 @@ import dev.quorate.Remedy;
 import dev.quorate.RemedyStep.Place;
 import dev.quorate.Subcommand;
 import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
+import java.io.IOException;
 import java.util.List;
 
 /// The public keys of a daemon's identities. The daemon records them for each of its clusters, so
@@ -43,6 +45,15 @@ public record DaemonRecipients(List<String> recipients) {
             return BackupKey.SAVED;
         }
         return BackupKey.ofOperator(hasKit);
+    }
+
+    /// Returns the key that the advice of this cluster's daemon must ask for on this machine.
+    public static BackupKey adviceFor(StoredClusterState state, List<String> ofBackups)
+            throws IOException {
+        return file(state)
+                .readIfValid()
+                .orElse(new DaemonRecipients(List.of()))
+                .adviceFor(ofBackups, state.hasRecoveryKit(), Machine.current().place());
     }
 
     /// Returns the ways to end [#NO_IDENTITY].
