@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 /// @param running the command whose output has the remedy; empty in the daemon
 public record RemedyRenderer(
         Place place,
-        Function<String, BackupKey> keys,
+        Function<String, NeededKey> keys,
         Access access,
         Optional<RunningCommand> running) {
     /// Stands for the recovery kit wherever a command is stored, because its path must not be.
@@ -76,15 +76,15 @@ public record RemedyRenderer(
 
     /// Returns a renderer that knows only where Quorate is running.
     public static RemedyRenderer at(Place place) {
-        return new RemedyRenderer(place, _ -> BackupKey.UNENCRYPTED, Access.NONE, Optional.empty());
+        return new RemedyRenderer(place, _ -> NeededKey.UNENCRYPTED, Access.NONE, Optional.empty());
     }
 
     /// Asks for an identity if the backups are encrypted. A later renderer may know better.
     public RemedyRenderer encrypted(boolean backupsEncrypted) {
-        return withKey(backupsEncrypted ? BackupKey.IDENTITY : BackupKey.UNENCRYPTED);
+        return withKey(backupsEncrypted ? NeededKey.IDENTITY : NeededKey.UNENCRYPTED);
     }
 
-    public RemedyRenderer withKey(BackupKey key) {
+    public RemedyRenderer withKey(NeededKey key) {
         return new RemedyRenderer(place, _ -> key, access, running);
     }
 
@@ -190,13 +190,13 @@ public record RemedyRenderer(
     private void addKey(List<String> arguments, RemedyStep step) {
         List<String> option = access.identities();
         if (option.isEmpty()) {
-            BackupKey key = keys.apply(step.cluster().orElseThrow());
-            if (key == BackupKey.UNENCRYPTED) {
+            NeededKey key = keys.apply(step.cluster().orElseThrow());
+            if (key == NeededKey.UNENCRYPTED) {
                 return;
             }
             // The control plane files are encrypted for the escrow, whose identity is never saved.
             boolean needsEscrow =
-                    key == BackupKey.SAVED && step.runs(Subcommand.BACKUP_EXPORT_FILES);
+                    key == NeededKey.SAVED && step.runs(Subcommand.BACKUP_EXPORT_FILES);
             option = needsEscrow ? UNKNOWN_IDENTITY : key.option();
         }
         int placeholder = Collections.indexOfSubList(arguments, UNKNOWN_IDENTITY);

@@ -17,7 +17,7 @@ class RemedyRendererTest {
     private static final RemedyRenderer GIVEN =
             new RemedyRenderer(
                     Place.SERVER_WITHOUT_UNIT,
-                    _ -> BackupKey.UNENCRYPTED,
+                    _ -> NeededKey.UNENCRYPTED,
                     new Access(
                             List.of("--store", "s3://b"),
                             List.of("--store-time", "T"),
@@ -71,7 +71,7 @@ class RemedyRendererTest {
         "KIT, quorate dr drill -c c --recovery-kit FILE",
         "IDENTITY, quorate dr drill -c c --identity FILE"
     })
-    void asksOnlyForAKeyThatIsMissing(BackupKey key, String expected) {
+    void asksOnlyForAKeyThatIsMissing(NeededKey key, String expected) {
         RemedyRenderer here = RemedyRenderer.at(Place.SERVER_WITH_UNIT).withKey(key);
         Remedy drill = Subcommand.DR_DRILL.on("c");
         Remedy stored = RemedyRenderer.at(Place.SERVER_WITHOUT_UNIT).encrypted(true).render(drill);
@@ -83,7 +83,7 @@ class RemedyRendererTest {
 
     @Test
     void savedIdentityReplacesNeitherTheEscrowsNorAKitThatIsToBeTested() {
-        RemedyRenderer here = RemedyRenderer.at(Place.SERVER_WITH_UNIT).withKey(BackupKey.SAVED);
+        RemedyRenderer here = RemedyRenderer.at(Place.SERVER_WITH_UNIT).withKey(NeededKey.SAVED);
         Remedy testKit = Subcommand.DR_DRILL.on("c").withAll(RemedyRenderer.UNKNOWN_KIT);
 
         assertThat(here.render(Subcommand.BACKUP_EXPORT_FILES.on("c")).text())

@@ -187,6 +187,8 @@ class ArchitectureTest {
                         "SigningKeyRotation.result",
                         "Verification.of",
                         "WindowInfo.of",
+                        // This describes the result of a search, which may be empty.
+                        "KeyHistoryService.reportEnd",
                         // These choose among the sources of a setting, each of which may lack it.
                         "NodeDiscovery.credential",
                         "S3Settings.endpointOf",
@@ -256,7 +258,6 @@ class ArchitectureTest {
         assertThat(questions)
                 .containsOnly(
                         "access",
-                        "accessibleHosts",
                         "desiredMembers",
                         "endpoints",
                         "equals",

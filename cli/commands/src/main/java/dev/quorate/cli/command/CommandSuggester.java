@@ -1,6 +1,6 @@
 package dev.quorate.cli.command;
 
-import dev.quorate.BackupKey;
+import dev.quorate.NeededKey;
 import dev.quorate.OperatorException;
 import dev.quorate.RemedyRenderer;
 import dev.quorate.RemedyRenderer.KitStatus;
@@ -205,18 +205,18 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
     }
 
     /// The renderer replaces an identity with the kit if the cluster has one.
-    private BackupKey backupKey(String name) {
+    private NeededKey backupKey(String name) {
         var services = environment.services();
         try {
             if (!services.clusters().encryptsBackups(name)) {
-                return BackupKey.UNENCRYPTED;
+                return NeededKey.UNENCRYPTED;
             }
             return services.daemonIdentities().savedFor(name).any()
-                    ? BackupKey.SAVED
-                    : BackupKey.IDENTITY;
+                    ? NeededKey.SAVED
+                    : NeededKey.IDENTITY;
         } catch (OperatorException | IOException _) {
             // The suggested command asks for an identity if it needs one.
-            return BackupKey.UNENCRYPTED;
+            return NeededKey.UNENCRYPTED;
         } finally {
             services.clusters().close();
         }

@@ -2,7 +2,7 @@ package dev.quorate.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.BackupKey;
+import dev.quorate.NeededKey;
 import dev.quorate.Problem;
 import dev.quorate.app.ResultJson;
 import dev.quorate.app.status.FactReader;
@@ -81,7 +81,7 @@ class BackupStatusTest {
             assertThat(
                             StatusView.backups(
                                     new ClusterStatus.BackupTarget(
-                                            "s3://etcd-backups", true, "unknown", BackupKey.KIT),
+                                            "s3://etcd-backups", true, "unknown", NeededKey.KIT),
                                     recovery))
                     .startsWith(
                             "s3://etcd-backups/dev, encrypted; last " + (suspect ? "5h" : "5m"));

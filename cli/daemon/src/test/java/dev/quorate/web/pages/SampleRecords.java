@@ -1,6 +1,6 @@
 package dev.quorate.web.pages;
 
-import dev.quorate.BackupKey;
+import dev.quorate.NeededKey;
 import dev.quorate.Problem;
 import dev.quorate.Remedy;
 import dev.quorate.app.activity.ActivitySeries;
@@ -137,7 +137,7 @@ final class SampleRecords {
                                 .toList(),
                         Optional.empty(),
                         new ClusterStatus.BackupTarget(
-                                "s3://etcd-backups", false, "unknown", BackupKey.UNENCRYPTED),
+                                "s3://etcd-backups", false, "unknown", NeededKey.UNENCRYPTED),
                         recovery,
                         new ClusterStatus.Certificates(
                                 Optional.of(Instant.parse("2026-05-20T00:00:00Z"))),

@@ -1,6 +1,6 @@
 package dev.quorate.app.activity;
 
-import dev.quorate.BackupKey;
+import dev.quorate.NeededKey;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.app.Errors;
@@ -72,7 +72,7 @@ final class KeyAnalyzer {
                 && newest.filter(last ->
                                 !last.id().equals(attempted) || recovery.now().isAfter(retryAt))
                         .isPresent()) {
-            BackupKey key = BackupKey.ofOperator(state.hasRecoveryKit());
+            NeededKey key = NeededKey.ofOperator(state.hasRecoveryKit());
             running = true;
             attempted = newest.get().id();
             retryAt = Instant.MAX;
@@ -110,7 +110,7 @@ final class KeyAnalyzer {
     }
 
     /// @param key the operator's, in case the daemon cannot read the backup
-    private void analyze(String name, Newest newest, BackupKey key) {
+    private void analyze(String name, Newest newest, NeededKey key) {
         Remedy show = Subcommand.BACKUP_SHOW.on(name).with(newest.id());
         downloads.acquireUninterruptibly();
         try (var scope =

@@ -2,8 +2,8 @@ package dev.quorate.app.activity;
 
 import static dev.quorate.app.ProgressListener.NONE;
 
-import dev.quorate.BackupKey;
 import dev.quorate.ErrorCode;
+import dev.quorate.NeededKey;
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
 import dev.quorate.Remedy;
@@ -54,7 +54,7 @@ final class RestoreAdvisor {
     private final BackupScope.Writable scope;
     private final Cluster cluster;
     private final boolean encrypted;
-    private final BackupKey key;
+    private final NeededKey key;
     private final List<Command> commands = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
     private List<DeletionBurst> deletions = List.of();
@@ -103,7 +103,7 @@ final class RestoreAdvisor {
         notes.add(
                 "The daemon has no identity for these backups, so only the command can plan this"
                         + " restore.");
-        List<String> missing = BackupKey.ofOperator(cluster.state().hasRecoveryKit()).option();
+        List<String> missing = NeededKey.ofOperator(cluster.state().hasRecoveryKit()).option();
         commands.add(new Command("Plan a restore of the whole cluster", plan.withAll(missing)));
         return new RestoreAdvice(Optional.empty(), Optional.empty(), deletions, commands, notes);
     }

@@ -1,6 +1,6 @@
 package dev.quorate.app.notify;
 
-import dev.quorate.BackupKey;
+import dev.quorate.NeededKey;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
@@ -116,7 +116,7 @@ public final class MassDeletionAlerts {
                         .on(state.name())
                         .with("--deleted", "", "--from-revision", spike.firstRevision());
         try (Cluster cluster = opener.open()) {
-            BackupKey key = DaemonRecipients.adviceFor(state, cluster.recipients());
+            NeededKey key = DaemonRecipients.adviceFor(state, cluster.recipients());
             return Machine.current().remedies().withKey(key).render(search);
         }
     }

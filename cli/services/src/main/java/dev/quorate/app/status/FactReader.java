@@ -1,6 +1,6 @@
 package dev.quorate.app.status;
 
-import dev.quorate.BackupKey;
+import dev.quorate.NeededKey;
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
 import dev.quorate.Subcommand;
@@ -309,9 +309,9 @@ public record FactReader(
     }
 
     /// A command leaves the choice of the key to its terminal, which knows the given ones.
-    private BackupKey backupKey(List<String> recipients) throws IOException {
+    private NeededKey backupKey(List<String> recipients) throws IOException {
         if (!inDaemon) {
-            return recipients.isEmpty() ? BackupKey.UNENCRYPTED : BackupKey.IDENTITY;
+            return recipients.isEmpty() ? NeededKey.UNENCRYPTED : NeededKey.IDENTITY;
         }
         return DaemonRecipients.adviceFor(state, recipients);
     }

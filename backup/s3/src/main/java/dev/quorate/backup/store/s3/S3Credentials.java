@@ -96,7 +96,7 @@ record S3Credentials(S3Settings settings, S3Connection connection) {
         return fixed(
                 requireVariable("AWS_ACCESS_KEY_ID").strip(),
                 requireVariable("AWS_SECRET_ACCESS_KEY").strip(),
-                settings.variable("AWS_SESSION_TOKEN").map(String::strip));
+                settings.variable("AWS_SESSION_TOKEN").orElse("").strip());
     }
 
     private String requireVariable(String name) {
@@ -104,11 +104,12 @@ record S3Credentials(S3Settings settings, S3Connection connection) {
                 .orElseThrow(() -> new IllegalStateException(name + " is not set"));
     }
 
-    private static AwsCredentialsProvider fixed(String key, String secret, Optional<String> token) {
+    /// @param token empty for long-term keys
+    private static AwsCredentialsProvider fixed(String key, String secret, String token) {
         return StaticCredentialsProvider.create(
-                token.isPresent()
-                        ? AwsSessionCredentials.create(key, secret, token.get())
-                        : AwsBasicCredentials.create(key, secret));
+                token.isEmpty()
+                        ? AwsBasicCredentials.create(key, secret)
+                        : AwsSessionCredentials.create(key, secret, token));
     }
 
     private static boolean hasToken(S3Settings settings) {
@@ -143,7 +144,7 @@ record S3Credentials(S3Settings settings, S3Connection connection) {
         // A profile that has keys may be the source of its own role.
         if (role.isPresent() && key.isPresent() && !visited.isEmpty()) {
             var secret = profile.property("aws_secret_access_key").orElse("");
-            return fixed(key.get(), secret, profile.property("aws_session_token"));
+            return fixed(key.get(), secret, profile.property("aws_session_token").orElse(""));
         }
         if (role.isEmpty()) {
             return ProfileCredentialsProvider.builder()

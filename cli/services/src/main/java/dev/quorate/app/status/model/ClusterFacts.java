@@ -1,6 +1,6 @@
 package dev.quorate.app.status.model;
 
-import dev.quorate.BackupKey;
+import dev.quorate.NeededKey;
 import dev.quorate.Problem;
 import dev.quorate.Remedy;
 import dev.quorate.RemedyRenderer;
@@ -117,7 +117,7 @@ public record ClusterFacts(
             DaemonState daemonState,
             Optional<DaemonProcess> daemon,
             RemedyStep.Place place,
-            BackupKey backupKey,
+            NeededKey backupKey,
             Optional<ReconcileStatus> decision,
             Optional<Holder> operation,
             Suspensions suspensions,

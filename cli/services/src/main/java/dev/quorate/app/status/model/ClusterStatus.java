@@ -3,7 +3,7 @@ package dev.quorate.app.status.model;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 
-import dev.quorate.BackupKey;
+import dev.quorate.NeededKey;
 import dev.quorate.Remedy;
 import dev.quorate.app.ResultJson.NullIfEmpty;
 import dev.quorate.backup.format.LineageId;
@@ -74,7 +74,7 @@ public record ClusterStatus(
             String store,
             boolean encrypted,
             @JsonProperty("storeProtection") String protection,
-            @JsonIgnore BackupKey key) {}
+            @JsonIgnore NeededKey key) {}
 
     /// The earliest expiry among the cluster's certificates in the state directory.
     public record Certificates(Optional<Instant> earliestExpiry) {}

@@ -1,6 +1,6 @@
 package dev.quorate.app.status.model;
 
-import dev.quorate.BackupKey;
+import dev.quorate.NeededKey;
 import dev.quorate.Remedy;
 import dev.quorate.RemedyStep.Place;
 import dev.quorate.Subcommand;
@@ -37,18 +37,18 @@ public record DaemonRecipients(List<String> recipients) {
 
     /// Returns the key that the daemon's advice must ask for. Commands share the identities of a
     /// daemon that the unit runs, because it has no flags that could give it others.
-    public BackupKey adviceFor(List<String> ofBackups, boolean hasKit, Place place) {
+    public NeededKey adviceFor(List<String> ofBackups, boolean hasKit, Place place) {
         if (ofBackups.isEmpty()) {
-            return BackupKey.UNENCRYPTED;
+            return NeededKey.UNENCRYPTED;
         }
         if (place == Place.SERVER_WITH_UNIT && canRead(ofBackups)) {
-            return BackupKey.SAVED;
+            return NeededKey.SAVED;
         }
-        return BackupKey.ofOperator(hasKit);
+        return NeededKey.ofOperator(hasKit);
     }
 
     /// Returns the key that the advice of this cluster's daemon must ask for on this machine.
-    public static BackupKey adviceFor(StoredClusterState state, List<String> ofBackups)
+    public static NeededKey adviceFor(StoredClusterState state, List<String> ofBackups)
             throws IOException {
         return file(state)
                 .readIfValid()
@@ -58,7 +58,7 @@ public record DaemonRecipients(List<String> recipients) {
 
     /// Returns the ways to end [#NO_IDENTITY].
     public Remedy remedy(String cluster, boolean hasKit) {
-        Remedy supply = Remedy.startDaemonWith(BackupKey.ofOperator(hasKit).option());
+        Remedy supply = Remedy.startDaemonWith(NeededKey.ofOperator(hasKit).option());
         if (!hasKit && !recipients.isEmpty()) {
             supply =
                     Remedy.check("below, also repeat each --identity that the daemon has now")

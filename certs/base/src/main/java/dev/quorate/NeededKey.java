@@ -3,7 +3,7 @@ package dev.quorate;
 import java.util.List;
 
 /// The key that a suggested command must be given on this machine to read a cluster's backups.
-public enum BackupKey {
+public enum NeededKey {
     /// The backups are not encrypted, or that is unknown. A command that asks for a key keeps it.
     UNENCRYPTED(List.of()),
     /// The command uses the identity that `daemon install` has saved.
@@ -15,12 +15,12 @@ public enum BackupKey {
     @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
     private final List<String> option;
 
-    BackupKey(List<String> option) {
+    NeededKey(List<String> option) {
         this.option = option;
     }
 
     /// Returns the key of encrypted backups that this machine cannot read by itself.
-    public static BackupKey ofOperator(boolean hasKit) {
+    public static NeededKey ofOperator(boolean hasKit) {
         return hasKit ? KIT : IDENTITY;
     }
 
