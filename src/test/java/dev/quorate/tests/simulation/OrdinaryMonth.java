@@ -166,7 +166,7 @@ final class OrdinaryMonth {
         boot.run();
         startUnit.run();
         close();
-        assertResolved("%s (recovered without a repair|was restarted)".formatted(name));
+        assertResolved("%s (recovered without a repair by Quorate|was restarted)".formatted(name));
     }
 
     private void loseDisk() throws Exception {

@@ -78,20 +78,21 @@ public record Alert(
     /// Returns the annotations that say what has happened, and who does what next.
     private static Map<String, String> text(
             ClusterCheck check, Condition condition, Incident incident) {
-        boolean members = incident.root() == Condition.Reason.MEMBER_UNHEALTHY;
-        Optional<String> plan = check.repairs().plan().filter(_ -> members);
+        Repairs repairs = check.repairs();
+        Optional<String> plan =
+                repairs.plans(incident).stream().reduce((one, other) -> one + ". " + other);
 
         var lines = new ArrayList<String>();
-        if (plan.isPresent() && check.repairs().refusal().isEmpty()) {
+        if (repairs.cover(incident)) {
             lines.add(
                     "No action is needed. Quorate repairs the member unless it recovers first, and"
                             + " reports a failed repair.");
         } else {
             // The refusal of a cluster without quorum would only repeat the summary.
-            check.repairs()
-                    .inaction()
-                    .filter(_ -> members && incident.first().type() != Condition.Type.AVAILABILITY)
-                    .ifPresent(why -> lines.add("No repair: " + Text.printable(why)));
+            if (incident.root() == Condition.Reason.MEMBER_UNHEALTHY
+                    && incident.first().type() != Condition.Type.AVAILABILITY) {
+                repairs.obstacle().ifPresent(why -> lines.add("No repair: " + Text.printable(why)));
+            }
             lines.add(
                     "Run: "
                             + remedy(condition, incident)
@@ -138,6 +139,10 @@ public record Alert(
 
     Alert withTextOf(Alert other) {
         return new Alert(labels, other.annotations, startsAt, endsAt);
+    }
+
+    Alert startingAt(Instant start) {
+        return new Alert(labels, annotations, start, endsAt);
     }
 
     Alert withoutAction() {

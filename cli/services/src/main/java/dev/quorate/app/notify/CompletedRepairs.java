@@ -33,8 +33,14 @@ final class CompletedRepairs {
         if (restore.isPresent()) {
             // It has replaced every member.
             long revision = restore.get().revision();
-            return List.of(
-                    "the data was restored" + (revision > 0 ? " to revision " + revision : ""));
+            ClusterRecord.Request request = restore.get().request();
+            String outcome = "the data was restored";
+            if (request.kind() == ClusterRecord.Request.Kind.RECOVERY) {
+                outcome = "quorum was recovered";
+            } else if (request.kind() == ClusterRecord.Request.Kind.UNDO) {
+                outcome = "a restore was undone";
+            }
+            return List.of(outcome + (revision > 0 ? " with revision " + revision : ""));
         }
         var repairs = new CompletedRepairs();
         for (Operation operation : state.journal().operations()) {

@@ -27,9 +27,6 @@ final class IncidentTracker {
     /// Longer than a probe of the store may hang.
     private static final Duration DIAGNOSIS_TIME = Duration.ofSeconds(45);
 
-    /// The failure of a member waits this long for the daemon's decision, which it then announces.
-    private static final Duration DECISION_TIME = Duration.ofSeconds(20);
-
     private final List<OpenIncident> open;
     private final boolean repeats;
 
@@ -101,28 +98,34 @@ final class IncidentTracker {
             boolean ofAnother =
                     !before.has(condition) && known.stream().anyMatch(each -> each.has(condition));
             boolean news = changes.isEmpty() && before.getsWorseWith(condition, incident);
-            if (ofAnother || (news && canWait(condition, check))) {
+            if (ofAnother || (news && canWait(condition, incident, check))) {
                 continue;
             }
             Alert alert = Alert.of(check, name, condition, incident);
             if (news) {
                 changes.add(alert);
             }
-            if (news || (after.hasSent(alert) && !awaitsRepair(before, check))) {
+            if (news) {
                 after = after.with(alert);
+            } else if (after.hasSent(alert) && !awaitsRepair(before, incident, check)) {
+                // A plan counts as announced only if a notification had it.
+                after = after.with(before.announcesRepair() ? alert : alert.withoutAction());
             }
             after = after.with(condition, OpenIncident.rootOf(incident));
         }
         if (after.alerts().isEmpty()) {
             return List.of();
         }
-        if (changes.isEmpty() && isRefusedAfterAll(before, check)) {
+        if (!changes.isEmpty() && awaitsRepair(before, incident, check)) {
+            // That notification has replaced the announcement.
+            after = after.withoutAction();
+        } else if (isRefusedAfterAll(before, incident, check)) {
             Alert update =
                     after.alerts()
                             .getLast()
                             .withTextOf(Alert.of(check, name, incident.first(), incident));
             changes.add(update);
-            after = after.withoutAction().with(update);
+            after = after.with(update).withoutAction();
         }
         Optional<Condition> worst = incident.conditions().stream().filter(after::has).findFirst();
         if (repeats && worst.isPresent()) {
@@ -144,13 +147,14 @@ final class IncidentTracker {
 
     /// Returns whether the daemon is between the steps of an announced repair. The announcement
     /// stays, so that a later refusal is news.
-    private static boolean awaitsRepair(OpenIncident told, ClusterCheck check) {
-        return told.announcesRepair() && check.repairs().plan().isEmpty();
+    private static boolean awaitsRepair(OpenIncident told, Incident incident, ClusterCheck check) {
+        return told.announcesRepair() && check.repairs().plans(incident).isEmpty();
     }
 
     /// Returns whether the operator was told that the daemon repairs a member, and must now act.
-    private static boolean isRefusedAfterAll(OpenIncident told, ClusterCheck check) {
-        return awaitsRepair(told, check) && check.repairs().refusal().isPresent();
+    private static boolean isRefusedAfterAll(
+            OpenIncident told, Incident incident, ClusterCheck check) {
+        return awaitsRepair(told, incident, check) && check.repairs().obstacle().isPresent();
     }
 
     /// Ends the alerts that are more severe than what remains of an incident.
@@ -180,16 +184,17 @@ final class IncidentTracker {
         return root.equals(Reason.MEMBER_UNHEALTHY.text()) ? OpenIncident.MEMBERS : root;
     }
 
-    private static boolean canWait(Condition condition, ClusterCheck check) {
+    private static boolean canWait(Condition condition, Incident incident, ClusterCheck check) {
         Duration age =
                 condition
                         .since()
                         .map(since -> Duration.between(since, check.now()).abs())
                         .orElse(DIAGNOSIS_TIME);
+        // The failure of a member waits for the daemon's decision, which it then announces.
         if (condition.type() == Condition.Type.REDUNDANCY
                 && condition.severity() == Condition.Severity.DEGRADED
-                && check.repairs().undecided()
-                && age.compareTo(DECISION_TIME) < 0) {
+                && check.repairs().undecided(incident)
+                && age.compareTo(Repairs.DECISION_TIME) < 0) {
             return true;
         }
         boolean recent = age.compareTo(DIAGNOSIS_TIME) < 0;

@@ -213,10 +213,11 @@ record OpenIncident(List<Alert> alerts, List<Finding> findings) {
         return alerts.stream().anyMatch(each -> each.labels().equals(alert.labels()));
     }
 
-    /// Adds an alert, or updates its text.
+    /// Adds an alert, or updates its text. Its start stays, even if its condition has paused.
     OpenIncident with(Alert alert) {
         var all = new ArrayList<>(alerts);
-        all.replaceAll(each -> each.labels().equals(alert.labels()) ? alert : each);
+        all.replaceAll(each ->
+                each.labels().equals(alert.labels()) ? alert.startingAt(each.startsAt()) : each);
         if (!hasSent(alert)) {
             all.add(alert);
         }

@@ -138,16 +138,22 @@ public record PlannedWork(StoredClusterState state, Instant now) {
             return false;
         }
         Instant since = condition.since().orElse(now);
-        return state.journal().operations().stream()
-                .filter(Operation::planned)
-                .filter(each ->
-                        each.intent() instanceof Intent.Repair
-                                || each.intent() instanceof Intent.Replace)
-                .flatMap(each -> each.entries().stream())
-                .filter(entry -> entry.step().orElse(null) instanceof PlanStep.RemoveMember)
-                .anyMatch(entry ->
-                        !since.isBefore(entry.at())
-                                && since.isBefore(entry.at().plus(REMOVAL_LAG)));
+        var membersOfHost = new HashSet<String>();
+        for (Operation operation : state.journal().operations()) {
+            for (JournalEntry entry : operation.entries()) {
+                PlanStep step = entry.step().orElse(null);
+                if (step instanceof PlanStep.StartMember start
+                        && start.host().equals(condition.subject())) {
+                    membersOfHost.add(start.member());
+                } else if (step instanceof PlanStep.RemoveMember removal
+                        && membersOfHost.contains(removal.member())
+                        && !since.isBefore(entry.at())
+                        && since.isBefore(entry.at().plus(REMOVAL_LAG))) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     private boolean goesAsPlanned(Operation operation) throws IOException {

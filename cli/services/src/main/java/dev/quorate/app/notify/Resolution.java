@@ -20,6 +20,9 @@ import java.util.stream.Collectors;
 /// @param summary follows the cluster's name
 /// @param details the lines of the description
 record Resolution(String summary, List<String> details) {
+    /// The owner of an adopted cluster may have repaired it.
+    private static final String WITHOUT_REPAIR = " without a repair by Quorate";
+
     /// Describes an incident whose conditions have all ended.
     static Resolution of(OpenIncident incident, ClusterCheck check) {
         Optional<Incident.Context> present = check.repairs().present().get();
@@ -77,7 +80,19 @@ record Resolution(String summary, List<String> details) {
         boolean oneMember =
                 incident.alerts().size() == 1
                         && first.label("condition").equals(Reason.MEMBER_UNHEALTHY.text());
-        return (oneMember ? first.label("subject") : "the members") + " recovered without a repair";
+        if (!oneMember) {
+            return ended(incident) + WITHOUT_REPAIR;
+        }
+        String member = first.label("subject");
+        boolean gone =
+                check.repairs()
+                        .present()
+                        .get()
+                        .filter(present ->
+                                present.view().members().stream()
+                                        .noneMatch(each -> each.member().label().equals(member)))
+                        .isPresent();
+        return member + (gone ? " was removed outside Quorate" : " recovered" + WITHOUT_REPAIR);
     }
 
     private static String ended(OpenIncident incident) {

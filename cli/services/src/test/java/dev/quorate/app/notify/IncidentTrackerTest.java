@@ -6,6 +6,7 @@ import dev.quorate.Remedy;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.Incident;
+import dev.quorate.manager.state.ReconcileStatus;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -253,13 +254,68 @@ class IncidentTrackerTest {
                         "firing JobFailing drill", "firing RpoMissed", "resolved RpoMissed");
     }
 
-    private static Repairs planning(String plan) {
+    private Repairs deciding(ReconcileStatus... decisions) {
         return new Repairs(
-                Optional.of(plan),
-                Optional.empty(),
-                Optional.empty(),
+                List.of(decisions),
+                now,
                 _ -> Optional.of(List.of("m2 was replaced by m4")),
                 Optional::empty);
+    }
+
+    private ReconcileStatus decision(ReconcileStatus.Kind kind, String text, int ageSeconds) {
+        return ReconcileStatus.of(
+                kind,
+                "",
+                text,
+                Remedy.NONE,
+                now.minusSeconds(ageSeconds),
+                Optional.of(now.plusSeconds(10)));
+    }
+
+    private ReconcileStatus replacing(String member) {
+        return decision(ReconcileStatus.Kind.WAITING, "grace period", 0)
+                .before("Replacing " + member);
+    }
+
+    @Test
+    void planIsNoReassuranceForAnotherMemberOrAnOutage() {
+        repairs =
+                deciding(
+                        replacing("m2"),
+                        decision(ReconcileStatus.Kind.REFUSED, "the spec is not applied", 0));
+        lasts(10, down("m2"));
+        lasts(10, down("m2"), down("m3"));
+        lasts(10, down("m2"), down("m3"), LOST);
+
+        assertThat(texts()).hasSize(3);
+        assertThat(texts().get(0)).contains("No action is needed").doesNotContain("No repair");
+        assertThat(texts().get(1)).contains("Replacing m2", "Run: ").doesNotContain("No action");
+        assertThat(texts().get(2)).contains("Run: ").doesNotContain("Replacing", "No action");
+    }
+
+    @Test
+    void repairThatIsWithdrawnDuringItsGracePeriodIsReported() {
+        repairs = deciding(replacing("m2"));
+        lasts(10, down("m2"));
+        repairs = deciding(decision(ReconcileStatus.Kind.WAITING, "no spare host", 20));
+        lasts(10, down("m2"));
+
+        assertThat(texts())
+                .hasSize(2)
+                .last()
+                .asString()
+                .contains("No repair: no spare host", "Run: ");
+    }
+
+    @Test
+    void durationIncludesThePausesOfACondition() {
+        repairs = deciding(replacing("m2"));
+        lasts(60, down("m2"));
+        lasts(10);
+        lasts(5, down("m2"));
+        lasts(30);
+
+        assertThat(texts().getLast()).contains("after 1m15s");
     }
 
     private List<String> texts() {
@@ -273,7 +329,7 @@ class IncidentTrackerTest {
 
     @Test
     void announcesTheRepairAndThenItsOutcome() {
-        repairs = planning("Replacing m2 in 10s");
+        repairs = deciding(replacing("m2"));
         lasts(32, down("m2").withRemedy(Remedy.shell("repair")));
         lasts(30);
 
@@ -285,18 +341,16 @@ class IncidentTrackerTest {
 
     @Test
     void refusalOfAnAnnouncedRepairIsSentOnce() {
-        repairs = planning("Replacing m2 in 10s");
+        repairs = deciding(replacing("m2"));
         lasts(10, down("m2"));
-        repairs = Repairs.UNKNOWN;
+        repairs = deciding(decision(ReconcileStatus.Kind.WAITING, "catching up", 0));
         lasts(10, down("m2"));
-        repairs =
-                new Repairs(
-                        Optional.empty(),
-                        Optional.of("no member joins"),
-                        Optional.empty(),
-                        _ -> Optional.empty(),
-                        Optional::empty);
-        lasts(60, down("m2"));
+        for (int retry = 0; retry < 2; retry++) {
+            repairs = deciding(decision(ReconcileStatus.Kind.REFUSED, "no member joins", 0));
+            lasts(60, down("m2"));
+            repairs = deciding(decision(ReconcileStatus.Kind.ACTING, "add a learner", 0));
+            lasts(10, down("m2"));
+        }
 
         assertThat(sent())
                 .containsExactly("firing MemberUnhealthy m2", "firing MemberUnhealthy m2");
@@ -309,7 +363,7 @@ class IncidentTrackerTest {
 
     @Test
     void planForTheMembersIsNoAnswerToAnotherIncident() {
-        repairs = planning("Replacing m2 in 10s");
+        repairs = deciding(replacing("m2"));
         lasts(60, STORE);
         lasts(30);
 
