@@ -380,4 +380,20 @@ class ArchitectureTest {
 
         assertThat(found).containsOnly(callers.split(" "));
     }
+
+    /// Any other caller would bypass the saved credentials.
+    @Test
+    void servicesOpenStoresThroughTheirPort() {
+        var callers =
+                product
+                        .that(resideInAnyPackage("dev.quorate.app..", "dev.quorate.daemon.."))
+                        .stream()
+                        .flatMap(type -> type.getMethodCallsFromSelf().stream())
+                        .filter(call ->
+                                call.getTargetOwner().getSimpleName().equals("Stores")
+                                        && call.getName().equals("open"))
+                        .map(call -> call.getOriginOwner().getSimpleName());
+
+        assertThat(callers).containsOnly("Ports");
+    }
 }

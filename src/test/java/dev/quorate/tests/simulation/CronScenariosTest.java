@@ -48,6 +48,8 @@ class CronScenariosTest {
                     .contains("snapshot:", "verification: verified", "retention:");
             assertThat(run(story, ONCE).expect(0).out()).hasLineCount(1);
             assertThat(backups(story)).isEqualTo(before + 3);
+            assertThat(story.run("cluster status").out())
+                    .contains("no automatic repair or archiving");
         });
     }
 

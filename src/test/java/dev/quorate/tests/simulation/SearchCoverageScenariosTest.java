@@ -99,7 +99,7 @@ class SearchCoverageScenariosTest {
     }
 
     @Test
-    void deletionThatIsInNoBackupGetsANewBackupAndNoRollback() throws IOException {
+    void deletionThatIsInNoBackupGetsTheSearchAndNoRollback() throws IOException {
         Story.play(story -> {
             story.backUp();
 
@@ -107,7 +107,8 @@ class SearchCoverageScenariosTest {
 
             assertThat(refused.err())
                     .containsIgnoringWhitespaces(
-                            "later changes were not searched", "quorate backup now")
+                            "later changes were not searched",
+                            "quorate backup log -c prod --deleted ''")
                     .doesNotContain("--to-revision");
         });
     }

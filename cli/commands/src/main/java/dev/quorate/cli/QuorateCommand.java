@@ -26,8 +26,8 @@ import java.io.IOException;
                     + " up",
             "  quorate status                                                    # check health and"
                     + " backups",
-            "  quorate restore keys --prefix /app/ --to-time now-1h --into prod  # restore deleted"
-                    + " keys",
+            "  quorate backup log --deleted /app/                                # get deleted keys"
+                    + " back",
             "  quorate cluster create -c dev --local 3                           # or start a new"
                     + " cluster",
             "  quorate demo                                                      # or watch a demo"

@@ -119,8 +119,9 @@ class StartPagesIT {
             PageTrial trial, PageReader operator, SystemdEtcd etcd) {
         TestHosts hosts = etcd.hosts();
         trial.restoreDeletedKeys(operator);
-        operator.followAdvice(
-                operator.await("quorate doctor -c prod", "quorate dr drill"), "quorate dr drill");
+        String checklist = operator.await("quorate doctor -c prod", "quorate dr drill");
+        assertThat(checklist).doesNotContain("no credentials");
+        operator.followAdvice(checklist, "quorate dr drill");
 
         etcd.wipe(hosts.host(2));
         operator.followAdvice(
@@ -128,13 +129,9 @@ class StartPagesIT {
 
         etcd.wipe(hosts.host(2));
         etcd.wipe(hosts.host(3));
-        String alert = trial.awaitNotification("QuorumLost");
-        String status =
-                operator.await(
-                        alert.replaceFirst("(?s).*?Run: ([^\n#]*).*", "$1"),
-                        "quorate dr recover-quorum");
-        assertThat(status).contains(trial.page().script("Quorum or all data is lost"));
-        operator.followAdvice(status, "quorate dr recover-quorum");
+        String recover = trial.page().script("Quorum or all data is lost");
+        assertThat(operator.await(STATUS, recover)).doesNotContain("--recovery-kit", "--identity");
+        operator.followAdvice(trial.awaitNotification(recover), recover);
         assertThat(operator.run(PageTrial.GREETING)).contains("hello");
     }
 

@@ -2,7 +2,7 @@ package dev.quorate.app.backup;
 
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.repository.BackupRepository;
-import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -17,9 +17,10 @@ import java.util.Optional;
 /// @param newest when its newest backup was taken
 public record StoredCluster(String name, int backups, Optional<Instant> newest) {
     /// Lists the clusters in a store. Folders of other programs are skipped.
-    public static List<StoredCluster> in(StoreAddress address) throws IOException {
+    public static List<StoredCluster> in(StoreOpener stores, StoreAddress address)
+            throws IOException {
         var clusters = new ArrayList<StoredCluster>();
-        try (var store = Stores.open(address)) {
+        try (var store = stores.open(address)) {
             for (var name : store.folders().stream().filter(DnsLabel::isValid).sorted().toList()) {
                 var backups = BackupRepository.open(store, name).catalog().backups();
                 if (!backups.isEmpty()

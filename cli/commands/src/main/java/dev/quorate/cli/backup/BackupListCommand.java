@@ -65,7 +65,7 @@ public final class BackupListCommand extends RepositoryCommand {
                             && e.code() != ErrorCode.AMBIGUOUS_CLUSTER)) {
                 throw e;
             }
-            var clusters = StoredCluster.in(address.get());
+            var clusters = StoredCluster.in(services().stores(), address.get());
             if (!clusters.isEmpty()) {
                 markUnverified("signatures are checked only for one cluster at a time.");
             }

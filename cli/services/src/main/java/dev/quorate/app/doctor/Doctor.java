@@ -9,6 +9,7 @@ import dev.quorate.app.host.CheckStatus;
 import dev.quorate.app.host.Thresholds;
 import dev.quorate.app.jobs.DaemonIdentities;
 import dev.quorate.backup.format.CompressionLibrary;
+import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.release.Machine;
@@ -48,13 +49,16 @@ public final class Doctor {
     private final PortChooser ports;
     private final InstantSource clock;
     private final DaemonIdentities identities;
+    private final StoreOpener stores;
 
     public Doctor(
             Clusters clusters,
             Machine machine,
             PortChooser ports,
             InstantSource clock,
-            DaemonIdentities identities) {
+            DaemonIdentities identities,
+            StoreOpener stores) {
+        this.stores = stores;
         this.clusters = clusters;
         this.machine = machine;
         this.ports = ports;
@@ -86,7 +90,7 @@ public final class Doctor {
     /// Returns the items of the [ProductionChecklist] that apply to a cluster.
     public List<CheckResult> checklist(String name) throws IOException {
         try (var cluster = clusters.open(name)) {
-            return new ProductionChecklist(cluster, identities).run();
+            return new ProductionChecklist(cluster, identities, stores).run();
         }
     }
 
@@ -108,7 +112,7 @@ public final class Doctor {
         results.add(
                 Thresholds.programs(
                         PROGRAMS, PROGRAMS.stream().filter(name -> !present(name)).toList()));
-        results.addAll(StoreCheck.run(clusters));
+        results.addAll(StoreCheck.run(clusters, stores));
         return new Report(results, CheckStatus.worst(results));
     }
 

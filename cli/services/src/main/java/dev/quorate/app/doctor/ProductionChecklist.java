@@ -20,6 +20,7 @@ import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.RepositorySummary;
+import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.backup.store.fs.DirectoryCalls;
 import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.control.Cluster;
@@ -46,8 +47,11 @@ final class ProductionChecklist {
     private final ClusterSpec spec;
     private final String name;
     private final DaemonIdentities identities;
+    private final StoreOpener stores;
 
-    ProductionChecklist(Cluster cluster, DaemonIdentities identities) throws IOException {
+    ProductionChecklist(Cluster cluster, DaemonIdentities identities, StoreOpener stores)
+            throws IOException {
+        this.stores = stores;
         this.cluster = cluster;
         this.spec = cluster.spec();
         this.name = cluster.name();
@@ -117,7 +121,7 @@ final class ProductionChecklist {
         if (address.inBucket().isEmpty()) {
             return Optional.empty();
         }
-        CheckResult found = StoreCheck.check(address, address.inBucket().get());
+        CheckResult found = StoreCheck.check(stores, address, address.inBucket().get());
         var item = new Item("Object Lock", found.limit());
         return Optional.of(
                 found.verdict() == CheckStatus.OK

@@ -6,6 +6,7 @@ import dev.quorate.app.Errors;
 import dev.quorate.app.host.CheckResult;
 import dev.quorate.app.host.CheckStatus;
 import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -26,7 +27,7 @@ final class StoreCheck {
 
     private StoreCheck() {}
 
-    static List<CheckResult> run(Clusters clusters) {
+    static List<CheckResult> run(Clusters clusters, StoreOpener stores) {
         var buckets = new LinkedHashMap<StoreAddress.Bucket, CheckResult>();
         try {
             for (var spec :
@@ -36,7 +37,7 @@ final class StoreCheck {
                 Optional<StoreAddress> store = spec.backup().store();
                 Optional<StoreAddress.Bucket> bucket = store.flatMap(StoreAddress::inBucket);
                 if (bucket.isPresent() && !buckets.containsKey(bucket.get())) {
-                    buckets.put(bucket.get(), check(store.get(), bucket.get()));
+                    buckets.put(bucket.get(), check(stores, store.get(), bucket.get()));
                 }
             }
         } catch (OperatorException | IOException _) {
@@ -46,9 +47,9 @@ final class StoreCheck {
         return List.copyOf(buckets.values());
     }
 
-    static CheckResult check(StoreAddress address, StoreAddress.Bucket bucket) {
+    static CheckResult check(StoreOpener stores, StoreAddress address, StoreAddress.Bucket bucket) {
         var name = "bucket " + bucket.name();
-        try (var store = Stores.open(address, SETTINGS)) {
+        try (var store = stores.open(address, SETTINGS)) {
             var found = store.protection();
             if (found.level() == StoreProtection.Level.LOCKED) {
                 return CheckResult.ok(name, found.text(), EXPECTED);

@@ -3,6 +3,7 @@ package dev.quorate.app.notify;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.Remedy;
+import dev.quorate.RemedyStep;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.status.model.Condition;
@@ -93,11 +94,11 @@ public record Alert(
                     && incident.first().type() != Condition.Type.AVAILABILITY) {
                 repairs.obstacle().ifPresent(why -> lines.add("No repair: " + Text.printable(why)));
             }
-            lines.add(
-                    "Run: "
-                            + remedy(condition, incident)
-                                    .orElse(Subcommand.CLUSTER_STATUS.on(check.cluster()))
-                                    .text());
+            Remedy next =
+                    remedy(condition, incident)
+                            .orElse(Subcommand.CLUSTER_STATUS.on(check.cluster()));
+            boolean command = next.steps().getFirst().kind() != RemedyStep.Kind.CHECK;
+            lines.add((command ? "Run: " : "Next: ") + next.text());
         }
         incident.impact().ifPresent(impact -> lines.add("Impact: " + impact));
         incident.coverage().ifPresent(coverage -> lines.add("Backups: " + coverage));

@@ -160,6 +160,11 @@ public final class Services {
         return clusters;
     }
 
+    /// Opens stores, with the daemon's credentials where they apply.
+    public StoreOpener stores() {
+        return stores;
+    }
+
     public Repositories repositories() {
         return new Repositories(clusters, stores);
     }
@@ -187,7 +192,7 @@ public final class Services {
     }
 
     public Doctor doctor() {
-        return new Doctor(clusters, machine(), freePorts(), clock(), daemonIdentities());
+        return new Doctor(clusters, machine(), freePorts(), clock(), daemonIdentities(), stores);
     }
 
     public DaemonInstaller daemonInstaller() {

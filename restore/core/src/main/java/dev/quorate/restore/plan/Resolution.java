@@ -95,12 +95,13 @@ public sealed interface Resolution {
                                                 after.orElseThrow().revision())
                                         .comment("shows the changes and their recorded times"));
             }
-            if (code == ErrorCode.NO_SUCH_DELETE && before.isPresent()) {
-                // The key may never have been deleted, so no point is known to precede that.
-                return Subcommand.BACKUP_NOW
+            if (code == ErrorCode.NO_SUCH_DELETE) {
+                return Subcommand.BACKUP_LOG
                         .on(catalog.backups().cluster())
-                        .comment("adds the later changes")
-                        .then(Remedy.repeat());
+                        .with("--deleted", "")
+                        .comment(
+                                "--before-delete needs a whole key; this lists the deleted keys,"
+                                        + " and the command that restores them");
             }
             var remedy =
                     nearest.isEmpty()

@@ -264,20 +264,17 @@ public record RestorePointResolver(
                 new DeleteSearch(catalog, log, bases).find(target.key(), limit.orElse(Instant.MAX));
         var until = limit.map(time -> " before " + Text.exactTime(time)).orElse("");
         if (found.isEmpty()) {
-            Optional<Range> outrun = outrunRange(target);
+            String unsearched =
+                    outrunRange(target).isPresent()
+                            ? "; the running cluster's later changes were not searched"
+                            : "";
             return new Unreachable(
                     Failure.TARGET_UNREACHABLE,
                     ErrorCode.NO_SUCH_DELETE,
                     "no deletion of key '%s'%s found in the backups%s"
-                            .formatted(
-                                    KeyText.of(target.key()),
-                                    until,
-                                    outrun.map(range ->
-                                                    "; they end at revision %d, and the running cluster's later changes were not searched"
-                                                            .formatted(range.last()))
-                                            .orElse("")),
+                            .formatted(KeyText.of(target.key()), until, unsearched),
                     catalog,
-                    outrun.map(NearestPoint::endOf),
+                    Optional.empty(),
                     Optional.empty());
         }
         return switch (found.get()) {
@@ -312,12 +309,14 @@ public record RestorePointResolver(
                                         .map(TimeExplanation::between)
                                         .map(when -> ", " + when)
                                         .orElse("")));
+        // The search also reads a suspect snapshot, which is beyond the newest range.
         outrunRange(target)
-                .ifPresent(newest ->
+                .map(newest -> Math.max(newest.last(), deletion.revision()))
+                .filter(searched -> live.orElseThrow().revision() > searched)
+                .ifPresent(searched ->
                         explanation.add(
                                 "The key may have been deleted again in revisions %d to %d, which are not archived yet."
-                                        .formatted(
-                                                newest.last() + 1, live.orElseThrow().revision())));
+                                        .formatted(searched + 1, live.orElseThrow().revision())));
         return explanation;
     }
 

@@ -95,11 +95,18 @@ public final class AutomationRules {
                                                     "shows whether it is stopped, blocked or short"
                                                             + " of processor time")));
         }
-        if (state == DaemonState.NEVER_STARTED && !archives && hasRunFromCron(facts)) {
-            if (!facts.spec().repairsAutomatically()) {
+        if (state == DaemonState.NEVER_STARTED && hasRunFromCron(facts)) {
+            var lacking = new ArrayList<String>();
+            if (facts.spec().repairsAutomatically()) {
+                lacking.add("automatic repair");
+            }
+            if (archives) {
+                lacking.add("archiving");
+            }
+            if (lacking.isEmpty()) {
                 return Optional.empty();
             }
-            missing = "no automatic repair";
+            missing = "no " + String.join(" or ", lacking);
         }
         Reason reason =
                 state == DaemonState.STOPPED && archives
