@@ -292,8 +292,13 @@ class ManagerScenariosTest {
                                 Scenario.Kind.MAJORITY_LOST, Scenario.Step.BACKUP, true));
             }
 
-            assertThat(story.run("cluster take-over").expect(6).err()).contains("issues new CAs");
-            story.run("cluster take-over" + ManagerDay.GO_BACK).expect(lostMembers > 0 ? 3 : 0);
+            assertThat(story.run("cluster take-over").expect(6).err())
+                    .contains("issues new self-signed CAs");
+            assertThat(
+                            story.run("cluster take-over" + ManagerDay.GO_BACK)
+                                    .expect(lostMembers > 0 ? 3 : 0)
+                                    .err())
+                    .contains("the new CAs are self-signed", "--ca-dir DIR");
 
             story.day.recover();
             assertThat(story.deployment.tls.converged()).isTrue();

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /// Replaces the CAs of a cluster. The phase decides which CAs are trusted and which CA signs, so
@@ -108,10 +109,8 @@ public record CaRotation(ClusterPki pki) {
             var files = pki.client(name);
             if (!name.equals(ClusterPki.OWN_CLIENT)
                     && files.exists()
-                    && PemFile.certificates(files.certificateFile())
-                            .getFirst()
-                            .getIssuerX500Principal()
-                            .equals(issuer.getSubjectX500Principal())) {
+                    && Tls.hasSigned(
+                            issuer, PemFile.certificates(files.certificateFile()).getFirst())) {
                 names.add(name);
             }
         }
@@ -143,12 +142,54 @@ public record CaRotation(ClusterPki pki) {
 
     /// Enters a phase and updates every pair in the state directory for it. It can be repeated
     /// after an interruption, and never goes back to an earlier phase of the same command.
-    public void enter(Phase wanted, String cluster, ClusterPki.Validity validity, Instant now)
+    ///
+    /// @param caDirectory the new CAs of a rotation that begins; without it, they are created
+    public void enter(
+            Phase wanted,
+            String cluster,
+            Optional<Path> caDirectory,
+            ClusterPki.Validity validity,
+            Instant now)
             throws IOException {
-        pki.change(() -> write(wanted, cluster, validity, now));
+        pki.change(() -> write(wanted, cluster, caDirectory, validity, now));
     }
 
-    private void write(Phase wanted, String cluster, ClusterPki.Validity validity, Instant now)
+    /// Checks that `start` can use the CAs in a directory, and returns them.
+    ///
+    /// @throws OperatorException if they are unusable, or a rotation to other CAs is in progress
+    public ClusterCas checkCas(Path caDirectory, String cluster, Instant now) throws IOException {
+        ClusterCas given = ClusterPki.chainsOf(readCas(caDirectory, now));
+        if (nextCas().filter(next -> !next.sameAs(given)).isPresent()) {
+            throw ErrorCode.NOT_APPLICABLE.error(
+                    "a rotation to other CAs than those in %s is in progress"
+                            .formatted(caDirectory),
+                    Subcommand.CERTS_ROTATE_CA_ROLLBACK.on(cluster).then(Remedy.RETRY));
+        }
+        return given;
+    }
+
+    private List<CertificateAuthority> readCas(Path caDirectory, Instant now) throws IOException {
+        List<CertificateAuthority> given = ClusterPki.usable(caDirectory, now);
+        pki.cas().ifPresent(ClusterPki.chainsOf(given)::requireSeparateFrom);
+        return given;
+    }
+
+    /// Returns the new CAs of the rotation that is in progress.
+    public Optional<ClusterCas> nextCas() throws IOException {
+        if (phase() == Phase.NONE) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new ClusterCas(
+                        next(ClusterPki.PEER_CA).chain(), next(ClusterPki.CLIENT_CA).chain()));
+    }
+
+    private void write(
+            Phase wanted,
+            String cluster,
+            Optional<Path> caDirectory,
+            ClusterPki.Validity validity,
+            Instant now)
             throws IOException {
         requireAllowed(wanted, cluster);
         var current = phase();
@@ -158,7 +199,10 @@ public record CaRotation(ClusterPki pki) {
             return;
         }
         if (current == Phase.NONE && wanted == Phase.STARTING) {
-            createCas(cluster, validity.ca(), now);
+            storeNext(
+                    caDirectory.isPresent()
+                            ? readCas(caDirectory.get(), now)
+                            : createCas(cluster, validity.ca(), now));
         }
         if (causesOutage(now)) {
             DurableFiles.replace(file("outage"), new byte[0]);
@@ -178,11 +222,15 @@ public record CaRotation(ClusterPki pki) {
             pki.issueClient(ClusterPki.OWN_CLIENT, validity.leaf(), now);
         }
         for (var name : CertificateStatus.names(pki.members())) {
-            updateTrust(pki.member(name).peer(), ClusterPki.PEER_CA);
-            updateTrust(pki.member(name).server(), ClusterPki.CLIENT_CA);
+            updateTrust(pki.member(name).peer(), trusted(ClusterPki.PEER_CA));
+            updateTrust(pki.member(name).server(), trusted(ClusterPki.CLIENT_CA));
         }
         for (var name : CertificateStatus.names(pki.clients())) {
-            updateTrust(pki.client(name), ClusterPki.CLIENT_CA);
+            updateTrust(
+                    pki.client(name),
+                    name.equals(ClusterPki.OWN_CLIENT)
+                            ? trusted(ClusterPki.CLIENT_CA)
+                            : trustedByApplications());
         }
     }
 
@@ -192,7 +240,7 @@ public record CaRotation(ClusterPki pki) {
             throws IOException {
         pki.change(() -> {
             DurableFiles.deleteTree(file("phase"));
-            createCas(cluster, validity.ca(), now);
+            storeNext(createCas(cluster, validity.ca(), now));
             String newCa = Pem.encode(List.of(next(ClusterPki.CLIENT_CA).certificate()));
             DurableFiles.replace(bundle(), newCa.getBytes(StandardCharsets.US_ASCII));
             // A member without certificates gets new ones when it is started.
@@ -200,7 +248,7 @@ public record CaRotation(ClusterPki pki) {
             DurableFiles.replace(file("outage"), new byte[0]);
             store(Phase.FINISHING);
             pki.issueClient(ClusterPki.OWN_CLIENT, validity.leaf(), now);
-            write(Phase.FINISHING, cluster, validity, now);
+            write(Phase.FINISHING, cluster, Optional.empty(), validity, now);
         });
     }
 
@@ -220,24 +268,29 @@ public record CaRotation(ClusterPki pki) {
         return serials + (phase() == Phase.SWITCHING ? " switched" : "");
     }
 
-    private void createCas(String cluster, Duration validity, Instant now) throws IOException {
-        DurableFiles.deleteTree(file(""));
+    private static List<CertificateAuthority> createCas(
+            String cluster, Duration validity, Instant now) {
         // Distinct subjects let every TLS library tell the CAs apart.
         var suffix = " CA " + Long.toString(now.toEpochMilli(), Character.MAX_RADIX);
-        CertificateAuthority.create(cluster, "peer" + suffix, validity, now)
-                .save(file(ClusterPki.PEER_CA));
-        var client = CertificateAuthority.create(cluster, "client" + suffix, validity, now);
-        client.save(file(ClusterPki.CLIENT_CA));
-        DurableFiles.replace(
-                bundle(),
-                Pem.encode(List.of(pki.clientCaCertificate(), client.certificate()))
-                        .getBytes(StandardCharsets.US_ASCII));
+        return List.of(
+                CertificateAuthority.create(cluster, "peer" + suffix, validity, now),
+                CertificateAuthority.create(cluster, "client" + suffix, validity, now));
     }
 
-    private void updateTrust(KeyPairDirectory files, String authority) throws IOException {
+    private void storeNext(List<CertificateAuthority> peerAndClient) throws IOException {
+        DurableFiles.deleteTree(file(""));
+        peerAndClient.getFirst().save(file(ClusterPki.PEER_CA));
+        CertificateAuthority client = peerAndClient.getLast();
+        client.save(file(ClusterPki.CLIENT_CA));
+        List<X509Certificate> both =
+                withIssuers(List.of(pki.chain(ClusterPki.CLIENT_CA), client.chain()));
+        DurableFiles.replace(bundle(), Pem.encode(both).getBytes(StandardCharsets.US_ASCII));
+    }
+
+    private static void updateTrust(KeyPairDirectory files, List<X509Certificate> trusted)
+            throws IOException {
         if (files.exists()) {
             var pair = files.read();
-            var trusted = trusted(authority);
             if (!pair.trusted().equals(trusted)) {
                 files.write(new TlsCredentials(pair.chain(), pair.key(), trusted));
             }
@@ -251,29 +304,46 @@ public record CaRotation(ClusterPki pki) {
     TlsCredentials issue(
             String authority, CertificateRequest request, boolean forApplication, Instant now)
             throws IOException {
+        var issued = signer(authority, forApplication).issue(request, now);
+        return new TlsCredentials(
+                issued.chain(),
+                issued.key(),
+                forApplication ? trustedByApplications() : trusted(authority));
+    }
+
+    CertificateAuthority signer(String authority, boolean forApplication) throws IOException {
         var phase = phase();
         var switched =
                 phase == Phase.SWITCHING
                         || phase == Phase.FINISHING
                         || (forApplication && phase == Phase.STARTED);
-        var issued =
-                (switched
-                                ? next(authority)
-                                : CertificateAuthority.load(pki.directory().resolve(authority)))
-                        .issue(request, now);
-        return new TlsCredentials(issued.chain(), issued.key(), trusted(authority));
+        return switched
+                ? next(authority)
+                : CertificateAuthority.load(pki.directory().resolve(authority));
     }
 
-    /// Returns the CAs that are trusted in place of `peer-ca` or `client-ca`.
+    /// Returns the CAs that members and Quorate trust in place of `peer-ca` or `client-ca`. Their
+    /// issuers are left out, because etcd would accept `CN=root` from any CA below them.
     List<X509Certificate> trusted(String authority) throws IOException {
+        return trustedChains(authority).stream().map(CaChain::certificate).toList();
+    }
+
+    /// Returns the client CAs with their issuers. By default, OpenSSL trusts only a root.
+    private List<X509Certificate> trustedByApplications() throws IOException {
+        return withIssuers(trustedChains(ClusterPki.CLIENT_CA));
+    }
+
+    private static List<X509Certificate> withIssuers(List<CaChain> chains) {
+        return chains.stream().flatMap(chain -> chain.certificates().stream()).distinct().toList();
+    }
+
+    private List<CaChain> trustedChains(String authority) throws IOException {
         var phase = phase();
         if (phase == Phase.FINISHING) {
-            return List.of(next(authority).certificate());
+            return List.of(next(authority).chain());
         }
-        var current = pki.certificate(authority);
-        return phase.trustsBoth()
-                ? List.of(current, next(authority).certificate())
-                : List.of(current);
+        CaChain current = pki.chain(authority);
+        return phase.trustsBoth() ? List.of(current, next(authority).chain()) : List.of(current);
     }
 
     private CertificateAuthority next(String authority) throws IOException {

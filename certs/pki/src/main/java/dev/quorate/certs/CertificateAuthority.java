@@ -17,8 +17,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.stream.Stream;
 
-/// A certificate authority (CA): its certificate and the key that signs leaf certificates.
+/// A certificate authority (CA): its certificate, its chain and the key that signs leaf
+/// certificates.
 public final class CertificateAuthority {
     /// NotBefore is backdated by this much, so that hosts with a slow clock accept the certificate.
     static final Duration BACKDATED = Duration.ofHours(1);
@@ -28,11 +30,11 @@ public final class CertificateAuthority {
     private static final int NAME_PART_MAX = 64;
     private static final int RSA_BITS_MIN = 2048;
 
-    private final X509Certificate certificate;
+    private final CaChain chain;
     private final PrivateKey key;
 
-    private CertificateAuthority(X509Certificate certificate, PrivateKey key) {
-        this.certificate = certificate;
+    private CertificateAuthority(List<X509Certificate> chain, PrivateKey key) {
+        this.chain = CaChain.of(chain);
         this.key = key;
     }
 
@@ -54,7 +56,7 @@ public final class CertificateAuthority {
         var start = now.truncatedTo(ChronoUnit.SECONDS);
         var period = new CertificateWriter.Period(start.minus(BACKDATED), start.plus(validity));
         return new CertificateAuthority(
-                CertificateWriter.authority(name, keys, period), keys.getPrivate());
+                List.of(CertificateWriter.authority(name, keys, period)), keys.getPrivate());
     }
 
     /// Loads a CA that [#save] wrote, or from plain `cert.pem` and `key.pem` files in the
@@ -65,14 +67,28 @@ public final class CertificateAuthority {
         var saved = new KeyPairDirectory(directory);
         if (saved.exists()) {
             var credentials = saved.read();
-            return checked(
-                    saved.certificateFile(), List.of(credentials.certificate()), credentials.key());
+            return checked(saved.certificateFile(), credentials.chain(), credentials.key());
         }
         var file = directory.resolve(DurableWrite.CERTIFICATE);
         var chain = PemFile.certificates(file);
         var key = PemFile.privateKey(directory.resolve(DurableWrite.KEY));
         KeyPairDirectory.checkMatch(directory, chain, key);
         return checked(file, chain, key);
+    }
+
+    /// Loads a CA that an operator has given, and checks that clients will accept its certificates.
+    ///
+    /// @throws OperatorException if the CA, its key or its chain is unusable
+    static CertificateAuthority loadVerified(Path directory, Instant now) throws IOException {
+        CertificateAuthority given = load(directory);
+        var saved = new KeyPairDirectory(directory);
+        Path file =
+                saved.exists()
+                        ? saved.certificateFile()
+                        : directory.resolve(DurableWrite.CERTIFICATE);
+        var trial = new CertificateRequest("any member", List.of(), BACKDATED);
+        given.chain.verify(file, given.issue(trial, now).certificate(), now);
+        return given;
     }
 
     private static CertificateAuthority checked(
@@ -96,36 +112,44 @@ public final class CertificateAuthority {
                             .formatted(rsa.getModulus().bitLength(), RSA_BITS_MIN),
                     Remedy.check("use a CA with an ECDSA P-256 key"));
         }
-        return new CertificateAuthority(certificate, key);
+        return new CertificateAuthority(chain, key);
     }
 
-    /// Writes the certificate and key atomically: after a crash, both exist or neither does.
+    /// Writes the chain and key atomically: after a crash, both exist or neither does.
     public void save(Path directory) throws IOException {
         new KeyPairDirectory(directory)
-                .write(new TlsCredentials(List.of(certificate), key, List.of(certificate)));
+                .write(new TlsCredentials(chain.certificates(), key, List.of(certificate())));
     }
 
-    /// Issues a certificate with a new key. The returned credentials trust this CA.
+    /// Issues a certificate with a new key. The returned credentials have the intermediates, and
+    /// trust only this CA. Trusting its root would admit the certificates of every other CA below
+    /// it.
     ///
     /// A leaf never outlives its CA. Near the CA's expiry, leaves expire together with it, which
     /// keeps the cluster running as long as possible. [RenewalPolicy] then reports that the CA must
     /// be replaced.
     ///
-    /// @throws OperatorException if the CA is not valid at `now`
+    /// @throws OperatorException if the CA is not valid at `now`, or name constraints rule out the
+    ///   request
     public TlsCredentials issue(CertificateRequest request, Instant now) {
         checkValid(now);
+        var name = new X500NameBuilder().addRDN(BCStyle.CN, request.commonName()).build();
+        chain.requirePermittedSubject(name);
+        chain.requirePermitted(request.names());
         var start = now.truncatedTo(ChronoUnit.SECONDS);
-        var end = certificate.getNotAfter().toInstant();
+        var end = certificate().getNotAfter().toInstant();
         var wanted = start.plus(request.validFor());
         var period =
                 new CertificateWriter.Period(
                         start.minus(BACKDATED), wanted.isBefore(end) ? wanted : end);
         var keys = PrivateKeys.generate();
-        var name = new X500NameBuilder().addRDN(BCStyle.CN, request.commonName()).build();
         var leaf =
                 CertificateWriter.leaf(
-                        name, keys.getPublic(), request.names(), period, certificate, key);
-        return new TlsCredentials(List.of(leaf), keys.getPrivate(), List.of(certificate));
+                        name, keys.getPublic(), request.names(), period, certificate(), key);
+        return new TlsCredentials(
+                Stream.concat(Stream.of(leaf), chain.intermediates().stream()).toList(),
+                keys.getPrivate(),
+                List.of(certificate()));
     }
 
     private static void checkLength(String part) {
@@ -135,15 +159,14 @@ public final class CertificateAuthority {
         }
     }
 
-    /// @throws OperatorException if the CA is not valid at `now`
-    void checkValid(Instant now) {
-        var start = certificate.getNotBefore().toInstant();
-        var end = certificate.getNotAfter().toInstant();
+    private void checkValid(Instant now) {
+        var start = certificate().getNotBefore().toInstant();
+        var end = certificate().getNotAfter().toInstant();
         if (now.isBefore(start) || !now.isBefore(end)) {
             throw ErrorCode.CERT_EXPIRED.error(
                     "the CA %s has expired or is not yet valid: it is valid from %s to %s, and the current time is %s"
                             .formatted(
-                                    certificate.getSubjectX500Principal(),
+                                    certificate().getSubjectX500Principal(),
                                     Text.time(start),
                                     Text.time(end),
                                     Text.time(now)),
@@ -153,12 +176,16 @@ public final class CertificateAuthority {
     }
 
     public X509Certificate certificate() {
-        return certificate;
+        return chain.certificate();
+    }
+
+    CaChain chain() {
+        return chain;
     }
 
     @Override
     public String toString() {
         return "CertificateAuthority[%s, key redacted]"
-                .formatted(certificate.getSubjectX500Principal());
+                .formatted(certificate().getSubjectX500Principal());
     }
 }

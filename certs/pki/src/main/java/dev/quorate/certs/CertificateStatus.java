@@ -169,12 +169,7 @@ public sealed interface CertificateStatus {
             throws IOException {
         try {
             var certificate = files.read().certificate();
-            var issuer =
-                    trusted.stream()
-                            .filter(ca ->
-                                    ca.getSubjectX500Principal()
-                                            .equals(certificate.getIssuerX500Principal()))
-                            .findFirst();
+            var issuer = trusted.stream().filter(ca -> Tls.hasSigned(ca, certificate)).findFirst();
             if (issuer.isEmpty() && kind == Kind.CLIENT) {
                 return new Unusable(
                         kind, owner, "its CA has been replaced", Remedy.check("issue it again"));

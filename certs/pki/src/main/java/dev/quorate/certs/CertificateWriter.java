@@ -121,7 +121,7 @@ final class CertificateWriter {
                 names.stream().map(CertificateWriter::generalName).toArray(GeneralName[]::new));
     }
 
-    private static GeneralName generalName(AlternativeName name) {
+    static GeneralName generalName(AlternativeName name) {
         return switch (name) {
             case AlternativeName.Dns(var host) -> new GeneralName(GeneralName.dNSName, host);
             case AlternativeName.Ip(var address) ->

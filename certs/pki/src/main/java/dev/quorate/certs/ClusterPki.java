@@ -5,16 +5,19 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 
+import org.bouncycastle.asn1.x500.X500Name;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /// The keys and certificates of one cluster, stored in one directory:
 ///
@@ -30,6 +33,9 @@ import java.util.stream.Stream;
 public final class ClusterPki {
     /// The name of the client certificate that Quorate uses to connect to the cluster.
     public static final String OWN_CLIENT = "quorate";
+
+    /// The name that members have for convenience. Quorate connects only to their addresses.
+    public static final AlternativeName LOCALHOST = new AlternativeName.Dns("localhost");
 
     static final String PEER_CA = "peer-ca";
     static final String CLIENT_CA = "client-ca";
@@ -115,23 +121,27 @@ public final class ClusterPki {
         key.replace(signerFile(directory));
     }
 
-    /// Checks that [#createFrom] can use the CAs.
+    /// Checks that [#createFrom] can use the CAs, and returns them.
     ///
     /// @throws OperatorException if they are unusable
-    public static void requireUsable(Path caDirectory, Instant now) throws IOException {
-        var _ = usable(caDirectory, now);
+    public static ClusterCas checkCas(Path caDirectory, Instant now) throws IOException {
+        return chainsOf(usable(caDirectory, now));
     }
 
-    private static List<CertificateAuthority> usable(Path caDirectory, Instant now)
-            throws IOException {
+    /// Returns the peer CA and the client CA in a directory that an operator has given.
+    static List<CertificateAuthority> usable(Path caDirectory, Instant now) throws IOException {
         var given =
                 List.of(
-                        CertificateAuthority.load(caDirectory.resolve(PEER_CA)),
-                        CertificateAuthority.load(caDirectory.resolve(CLIENT_CA)));
-        for (var authority : given) {
-            authority.checkValid(now);
-        }
+                        CertificateAuthority.loadVerified(caDirectory.resolve(PEER_CA), now),
+                        CertificateAuthority.loadVerified(caDirectory.resolve(CLIENT_CA), now));
+        chainsOf(given).requireSeparate();
+        // Quorate's own client needs this subject.
+        given.getLast().chain().requirePermittedSubject(new X500Name("CN=root"));
         return given;
+    }
+
+    static ClusterCas chainsOf(List<CertificateAuthority> peerAndClient) {
+        return new ClusterCas(peerAndClient.getFirst().chain(), peerAndClient.getLast().chain());
     }
 
     /// Opens a directory that [#create] wrote. Files are read on demand, so inspecting a cluster
@@ -154,7 +164,8 @@ public final class ClusterPki {
     /// Issues or renews both pairs of a member; the paths never change. The pairs are replaced one
     /// after the other, and a crash in between leaves both usable.
     ///
-    /// @param names all host names and addresses that peers and clients use to reach the member
+    /// @param names all host names and addresses that peers and clients use to reach the member,
+    ///   its own address first. After that, `localhost` is left out if a CA does not permit it
     /// @throws OperatorException if the name is not a valid file name, or a CA has expired
     public MemberFiles issueMember(
             String member, List<AlternativeName> names, Duration validity, Instant now)
@@ -182,23 +193,35 @@ public final class ClusterPki {
             Instant now)
             throws IOException {
         var files = member(member);
-        var serverNames = Stream.concat(names.stream(), extraNames.stream()).toList();
-        var peer =
-                rotation()
-                        .issue(
-                                PEER_CA,
-                                new CertificateRequest(member, names, validity),
-                                false,
-                                now);
-        var server =
-                rotation()
-                        .issue(
-                                CLIENT_CA,
-                                new CertificateRequest(member, serverNames, validity),
-                                false,
-                                now);
+        var wanted = new CertificateRequest(member, names, validity);
+        var peer = issueForMember(PEER_CA, wanted, List.of(), now);
+        var server = issueForMember(CLIENT_CA, wanted, extraNames, now);
         files.peer().write(peer);
         files.server().write(server);
+    }
+
+    private TlsCredentials issueForMember(
+            String authority,
+            CertificateRequest wanted,
+            List<AlternativeName> extraNames,
+            Instant now)
+            throws IOException {
+        String commonName = wanted.commonName();
+        var names = new ArrayList<>(wanted.names());
+        if (names.indexOf(LOCALHOST) > 0
+                && !rotation().signer(authority, false).chain().permits(LOCALHOST)) {
+            names.remove(LOCALHOST);
+            // If a certificate has no DNS name, Java applies the name constraints to a common name
+            // that could be one (`NameConstraintsExtension.verify`).
+            commonName = "etcd %.59s".formatted(commonName);
+        }
+        names.addAll(extraNames);
+        return rotation()
+                .issue(
+                        authority,
+                        new CertificateRequest(commonName, names, wanted.validFor()),
+                        false,
+                        now);
     }
 
     /// Issues or renews a client certificate; the path never changes. The certificate has no
@@ -293,9 +316,23 @@ public final class ClusterPki {
         return certificate(CLIENT_CA);
     }
 
-    X509Certificate certificate(String authority) throws IOException {
+    private X509Certificate certificate(String authority) throws IOException {
+        return chain(authority).certificate();
+    }
+
+    CaChain chain(String authority) throws IOException {
         var pair = new KeyPairDirectory(directory.resolve(authority));
-        return PemFile.certificates(pair.certificateFile()).getFirst();
+        return CaChain.of(PemFile.certificates(pair.certificateFile()));
+    }
+
+    /// Returns the current CAs, or empty if a certificate is unusable, which `certs status`
+    /// reports.
+    public Optional<ClusterCas> cas() throws IOException {
+        try {
+            return Optional.of(new ClusterCas(chain(PEER_CA), chain(CLIENT_CA)));
+        } catch (OperatorException _) {
+            return Optional.empty();
+        }
     }
 
     /// @throws OperatorException if the key is missing or unusable

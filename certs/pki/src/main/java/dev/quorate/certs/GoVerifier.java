@@ -14,6 +14,7 @@ import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.NameConstraintValidatorException;
 import org.bouncycastle.asn1.x509.NameConstraints;
 import org.bouncycastle.asn1.x509.PKIXNameConstraintValidator;
+import org.jspecify.annotations.Nullable;
 
 import java.security.GeneralSecurityException;
 import java.security.cert.CertPathValidator;
@@ -27,9 +28,11 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -90,18 +93,19 @@ final class GoVerifier {
     void verify(List<X509Certificate> served, String host) throws CertificateException {
         X509Certificate server = served.getFirst();
         server.checkValidity();
-        requireValidPath(served);
+        requireValidPath(served, Instant.now());
         if (!Tls.covers(server, host)) {
             throw new CertificateRefusal(
                     Kind.WRONG_NAME, "no subject alternative name matches " + host);
         }
     }
 
-    private void requireValidPath(List<X509Certificate> served) throws CertificateException {
+    /// Takes steps 1 to 3.
+    void requireValidPath(List<X509Certificate> served, Instant now) throws CertificateException {
         var refusals = new ArrayList<CertificateException>();
         for (List<X509Certificate> path : paths(served)) {
             try {
-                check(path);
+                check(path, now);
                 return;
             } catch (CertificateException refusal) {
                 refusals.add(refusal);
@@ -151,26 +155,28 @@ final class GoVerifier {
     }
 
     /// @param path the server certificate first, and the trusted certificate last
-    private static void check(List<X509Certificate> path) throws CertificateException {
+    private static void check(List<X509Certificate> path, Instant now) throws CertificateException {
         for (int position = 0; position < path.size(); position++) {
             var link = new Link(path, position);
             try {
-                link.check();
+                link.check(now);
             } catch (IllegalArgumentException | IllegalStateException malformed) {
                 // Bouncy Castle reports malformed input with unchecked exceptions.
                 throw link.refusal("is malformed: " + malformed.getMessage());
             }
         }
-        validate(path);
+        validate(path, now);
     }
 
-    private static void validate(List<X509Certificate> path) throws CertificateException {
+    private static void validate(List<X509Certificate> path, Instant now)
+            throws CertificateException {
         X509Certificate root = path.getLast();
         // Given the whole certificate, the JDK would compare its serial number with the authority
         // key identifier, which differs after the CA was renewed with the same key.
         var anchor = new TrustAnchor(root.getSubjectX500Principal(), root.getPublicKey(), null);
         try {
             var parameters = new PKIXParameters(Set.of(anchor));
+            parameters.setDate(Date.from(now));
             parameters.setRevocationEnabled(false);
             parameters.setPolicyQualifiersRejected(false);
             var belowRoot =
@@ -188,6 +194,54 @@ final class GoVerifier {
         }
     }
 
+    static Optional<NameConstraints> nameConstraints(X509Certificate authority) {
+        return Optional.ofNullable(authority.getExtensionValue(Extension.nameConstraints.getId()))
+                .map(extension ->
+                        NameConstraints.getInstance(
+                                ASN1OctetString.getInstance(extension).getOctets()));
+    }
+
+    static PKIXNameConstraintValidator validator(NameConstraints constraints) {
+        var validator = new PKIXNameConstraintValidator();
+        if (constraints.getPermittedSubtrees() != null) {
+            List<GeneralSubtree> permitted = List.of(constraints.getPermittedSubtrees());
+            List<Integer> unconstrained =
+                    permitted.stream()
+                            .filter(GoVerifier::matchesAll)
+                            .map(subtree -> subtree.getBase().getTagNo())
+                            .toList();
+            validator.intersectPermittedSubtree(
+                    permitted.stream()
+                            .filter(subtree ->
+                                    !unconstrained.contains(subtree.getBase().getTagNo()))
+                            .toArray(GeneralSubtree[]::new));
+        }
+        if (constraints.getExcludedSubtrees() != null) {
+            for (GeneralSubtree excluded : constraints.getExcludedSubtrees()) {
+                validator.addExcludedSubtree(excluded);
+                validator.addExcludedSubtree(asWildcard(excluded));
+                if (matchesAll(excluded)) {
+                    validator.intersectEmptyPermittedSubtree(excluded.getBase().getTagNo());
+                }
+            }
+        }
+        return validator;
+    }
+
+    /// An empty name matches every name of its type in Go and OpenSSL, but none in Bouncy Castle.
+    private static boolean matchesAll(GeneralSubtree subtree) {
+        return subtree.getBase().getName().toString().isEmpty();
+    }
+
+    /// Returns `*.a.test` for `b.a.test`. Go refuses a wildcard that covers an excluded name.
+    private static GeneralSubtree asWildcard(GeneralSubtree excluded) {
+        if (excluded.getBase().getTagNo() != GeneralName.dNSName) {
+            return excluded;
+        }
+        String wildcard = Tls.wildcard(excluded.getBase().getName().toString());
+        return new GeneralSubtree(new GeneralName(GeneralName.dNSName, wildcard));
+    }
+
     /// One certificate of a path, with the checks that Go applies at its position.
     private record Link(List<X509Certificate> path, int position) {
         X509Certificate certificate() {
@@ -198,7 +252,7 @@ final class GoVerifier {
             return position == path.size() - 1;
         }
 
-        void check() throws CertificateException {
+        void check(Instant now) throws CertificateException {
             if (certificate().getSerialNumber().signum() < 0) {
                 throw refusal("has a negative serial number");
             }
@@ -210,7 +264,7 @@ final class GoVerifier {
                                 .formatted(certificate().getSigAlgName()));
             }
             if (position > 0) {
-                requireCurrent();
+                requireCurrent(now);
                 requireRightToSign();
                 requirePermittedNames();
             }
@@ -248,9 +302,9 @@ final class GoVerifier {
             return saltBytes != null && saltBytes == parameters.getSaltLength().intValue();
         }
 
-        private void requireCurrent() throws CertificateRefusal {
+        private void requireCurrent(Instant now) throws CertificateRefusal {
             try {
-                certificate().checkValidity();
+                certificate().checkValidity(Date.from(now));
             } catch (CertificateException _) {
                 Instant start = certificate().getNotBefore().toInstant();
                 Instant end = certificate().getNotAfter().toInstant();
@@ -281,24 +335,13 @@ final class GoVerifier {
 
         /// The JDK's validator does not apply the name constraints of a trusted CA.
         private void requirePermittedNames() throws CertificateRefusal {
-            byte[] extension = certificate().getExtensionValue(Extension.nameConstraints.getId());
-            if (extension == null) {
+            Optional<NameConstraints> constraints = nameConstraints(certificate());
+            if (constraints.isEmpty()) {
                 return;
             }
-            var constraints =
-                    NameConstraints.getInstance(ASN1OctetString.getInstance(extension).getOctets());
-            var validator = new PKIXNameConstraintValidator();
-            if (constraints.getPermittedSubtrees() != null) {
-                requireKnownNameTypes(constraints.getPermittedSubtrees());
-                validator.intersectPermittedSubtree(constraints.getPermittedSubtrees());
-            }
-            if (constraints.getExcludedSubtrees() != null) {
-                requireKnownNameTypes(constraints.getExcludedSubtrees());
-                for (GeneralSubtree excluded : constraints.getExcludedSubtrees()) {
-                    validator.addExcludedSubtree(excluded);
-                    validator.addExcludedSubtree(asWildcard(excluded));
-                }
-            }
+            requireKnownNameTypes(constraints.get().getPermittedSubtrees());
+            requireKnownNameTypes(constraints.get().getExcludedSubtrees());
+            PKIXNameConstraintValidator validator = validator(constraints.get());
             for (int below = 0; below < position; below++) {
                 for (GeneralName name : Tls.alternativeNames(path.get(below))) {
                     try {
@@ -314,16 +357,11 @@ final class GoVerifier {
             }
         }
 
-        /// Returns `*.a.test` for `b.a.test`. Go refuses a wildcard that covers an excluded name.
-        private static GeneralSubtree asWildcard(GeneralSubtree excluded) {
-            if (excluded.getBase().getTagNo() != GeneralName.dNSName) {
-                return excluded;
+        private void requireKnownNameTypes(GeneralSubtree @Nullable [] subtrees)
+                throws CertificateRefusal {
+            if (subtrees == null) {
+                return;
             }
-            String wildcard = Tls.wildcard(excluded.getBase().getName().toString());
-            return new GeneralSubtree(new GeneralName(GeneralName.dNSName, wildcard));
-        }
-
-        private void requireKnownNameTypes(GeneralSubtree[] subtrees) throws CertificateRefusal {
             boolean critical = criticalExtensions().contains(Extension.nameConstraints.getId());
             for (GeneralSubtree subtree : subtrees) {
                 if (critical && !KNOWN_NAME_TYPES.contains(subtree.getBase().getTagNo())) {

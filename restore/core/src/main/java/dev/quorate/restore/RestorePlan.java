@@ -78,8 +78,8 @@ public record RestorePlan(RestorePoint point, RebuildOptions options) {
         var warnings = new ArrayList<String>();
         if (newCas) {
             warnings.add(
-                    "The cluster gets new CAs: clients need the new CA certificate and a new client"
-                            + " certificate.");
+                    "The cluster gets new CAs, which are self-signed unless you pass --ca-dir:"
+                            + " clients need the new CA certificate and a new client certificate.");
         }
         return warnings;
     }

@@ -86,6 +86,19 @@ class SharedStateCommandsIT {
         return "--endpoints=" + etcd.urls().getFirst();
     }
 
+    private Path companyCas() throws Exception {
+        shell(
+                """
+                new='openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes'
+                $new -subj /CN=Company -keyout root.key -out root.crt
+                for ca in peer-ca client-ca; do
+                  mkdir -p cas/$ca
+                  $new -subj /CN=$ca -CA root.crt -CAkey root.key -keyout cas/$ca/key.pem | cat - root.crt > cas/$ca/cert.pem
+                done
+                """);
+        return directory.resolve("cas");
+    }
+
     private String shell(String script) throws Exception {
         var process =
                 new ProcessBuilder("bash", "-eo", "pipefail", "-c", script)
@@ -347,7 +360,7 @@ class SharedStateCommandsIT {
                         new SecureRandom());
         X509Certificate ca;
         ClaimRecord claim;
-        try (var cluster = registry.prepare(((ManagedSpec) spec), "", Optional.empty())) {
+        try (var cluster = registry.prepare(((ManagedSpec) spec), "", Optional.of(companyCas()))) {
             ca = cluster.pki().clientCaCertificate();
             new ClaimState(cluster.state()).raise(List.of(), new SecureRandom(), "a");
             claim = new ClaimState(cluster.state()).current();
@@ -362,7 +375,10 @@ class SharedStateCommandsIT {
             assertThat(new ClaimState(second.state()).current()).isEqualTo(claim);
             var day = Duration.ofDays(1);
             var issued = first.pki().issueClient("app", day, Instant.now()).read().certificate();
-            assertThat(second.pki().client("app").read().certificate()).isEqualTo(issued);
+            assertThat(second.pki().client("app").read().chain()).containsExactly(issued, ca);
+            assertThat(second.pki().client("app").trustedFile())
+                    .content()
+                    .endsWith(Files.readString(directory.resolve("root.crt")));
 
             var trusted = first.credentials().caFile().orElseThrow();
             second.pki()
@@ -370,6 +386,7 @@ class SharedStateCommandsIT {
                     .enter(
                             CaRotation.Phase.STARTING,
                             "managed",
+                            Optional.empty(),
                             new ClusterPki.Validity(day, day),
                             Instant.now());
             var _ = first.spec();

@@ -19,6 +19,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
 
 /// Groups the commands that replace a cluster's CAs.
 @Command(
@@ -39,6 +41,10 @@ public final class RotateCaCommand extends CommandGroup {
 
         abstract Phase first();
 
+        Optional<Path> caDirectory() {
+            return Optional.empty();
+        }
+
         abstract void run(CaRotationService.Plan plan, ManagedCluster cluster)
                 throws IOException, InterruptedException;
 
@@ -52,8 +58,15 @@ public final class RotateCaCommand extends CommandGroup {
                                 .plan(
                                         cluster,
                                         first(),
+                                        caDirectory(),
                                         override.reasonFor(
                                                 SafetyCheck.OUTDATED_ESCROW, spec.commandLine()));
+                if (plan.leavesCompanyCa()) {
+                    warn(
+                            "this replaces your company's CAs with self-signed ones, which clients"
+                                + " that trust only its root reject; to stay with that root, start"
+                                + " the rotation with --ca-dir DIR");
+                }
                 if (!plan.brokenClients().isEmpty()) {
                     warn(
                             "these client certificates will stop working: "
@@ -83,9 +96,23 @@ public final class RotateCaCommand extends CommandGroup {
             },
             footer = {
                 "  quorate certs rotate-ca start -c prod",
-                "  quorate certs rotate-ca start -c prod --dry-run"
+                "  quorate certs rotate-ca start -c prod --dry-run",
+                "  quorate certs rotate-ca start -c prod --ca-dir prod-cas"
             })
     public static final class Start extends Stage {
+        @Option(
+                names = "--ca-dir",
+                paramLabel = "DIR",
+                description =
+                        "Use the CAs in peer-ca/ and client-ca/ of this directory instead of"
+                                + " creating self-signed ones.")
+        private @Nullable Path caDirectory;
+
+        @Override
+        Optional<Path> caDirectory() {
+            return Optional.ofNullable(caDirectory);
+        }
+
         @Override
         Phase first() {
             return Phase.STARTING;

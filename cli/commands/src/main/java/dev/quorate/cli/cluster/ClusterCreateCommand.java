@@ -124,6 +124,14 @@ public final class ClusterCreateCommand extends ChangeCommand {
                             + " cluster.")
     private @Nullable String confirm;
 
+    @Option(
+            names = "--ca-dir",
+            paramLabel = "DIR",
+            description =
+                    "Use the CAs in peer-ca/ and client-ca/ of this directory instead of creating"
+                            + " self-signed ones.")
+    private @Nullable Path caDirectory;
+
     @Mixin private StoreOptions store;
     @Mixin private EscrowOption escrow;
     @Mixin private KitWriterOption kitOption;
@@ -171,7 +179,8 @@ public final class ClusterCreateCommand extends ChangeCommand {
                             local,
                             wanted,
                             given -> keys.apply(address.map(given::withStore).orElse(given)),
-                            address.isPresent()));
+                            address.isPresent(),
+                            Optional.ofNullable(caDirectory)));
         }
         ManagedSpec generated =
                 ServerSpec.of(
@@ -180,7 +189,9 @@ public final class ClusterCreateCommand extends ChangeCommand {
                                 ServerSpec.resolve(clusters(), targets))
                         .withEscrow(escrowKeys);
         ManagedSpec complete = address.map(generated::withStore).orElse(generated);
-        var request = ClusterCreator.Request.of(complete, additions(name, escrowKeys));
+        var request =
+                ClusterCreator.Request.of(
+                        complete, additions(name, escrowKeys), Optional.ofNullable(caDirectory));
         return specCopy == null ? create(request) : save(complete, specCopy);
     }
 
@@ -196,7 +207,9 @@ public final class ClusterCreateCommand extends ChangeCommand {
             case ManagedSpec managed ->
                     create(
                             ClusterCreator.Request.of(
-                                    managed, additions(managed.name(), escrowKeys)));
+                                    managed,
+                                    additions(managed.name(), escrowKeys),
+                                    Optional.ofNullable(caDirectory)));
             case AdoptedSpec adopted -> adopt(adopted, specFile);
         };
     }
@@ -219,11 +232,22 @@ public final class ClusterCreateCommand extends ChangeCommand {
                                         Subcommand.CLUSTER_CREATE
                                                 .on(generated.name())
                                                 .with("-f", copy)
+                                                .withAll(
+                                                        caDirectory == null
+                                                                ? List.of()
+                                                                : List.of(
+                                                                        "--ca-dir",
+                                                                        caDirectory.toString()))
                                                 .withAll(kit.arguments())));
         return ExitCode.DONE;
     }
 
     private int adopt(AdoptedSpec read, Path specFile) throws IOException, InterruptedException {
+        if (caDirectory != null) {
+            throw usageError(
+                    "--ca-dir does not apply to an adopted cluster, whose owner issues its"
+                            + " certificates");
+        }
         kit = kitOption.forAdoption(this, read.name(), /* replacesKey= */ false).update();
         kit.requireOwn();
         AdoptedSpec wanted = kit.protect(read);

@@ -137,6 +137,12 @@ public final class ClusterTakeOverCommand extends ChangeCommand {
             terminal.warning(
                     "the cluster gets new CAs, and all members restart with etcd %s; clients fail until they have new certificates"
                             .formatted(managed.version()));
+            terminal.warning(
+                    "the new CAs are self-signed; to use a company's CA, rotate them afterward: "
+                            + Subcommand.CERTS_ROTATE_CA_START
+                                    .on(plan.cluster())
+                                    .with("--ca-dir", "DIR")
+                                    .text());
         }
         if (plan.newSigningKey()) {
             terminal.warning(

@@ -98,7 +98,9 @@ final class RestoreOptions {
     @Option(
             names = "--ca-dir",
             paramLabel = "DIR",
-            description = "Use the CAs in this directory instead of creating new ones.")
+            description =
+                    "Use the CAs in peer-ca/ and client-ca/ of this directory instead of creating"
+                            + " self-signed ones.")
     private @Nullable Path caDirectory;
 
     /// Validates the options and returns them as a request.

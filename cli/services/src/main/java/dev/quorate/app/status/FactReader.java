@@ -28,6 +28,7 @@ import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.certs.CaRotation.Phase;
+import dev.quorate.certs.ClusterCas;
 import dev.quorate.manager.apply.EndpointsHook;
 import dev.quorate.manager.claim.ClaimState;
 import dev.quorate.manager.claim.SettingsGate;
@@ -122,7 +123,7 @@ public record FactReader(
                 state.record(),
                 probe.view(),
                 backups,
-                new ClusterFacts.CertificateFacts(probe.certificates(), rotation(spec)),
+                new ClusterFacts.CertificateFacts(probe.certificates(), rotation(spec), cas(spec)),
                 new ClusterFacts.StoreFacts(
                         storeProbe,
                         inventory(spec),
@@ -213,6 +214,18 @@ public record FactReader(
                         status.currentAsOf(),
                         lag.isNegative() ? Duration.ZERO : lag,
                         problems));
+    }
+
+    private Optional<ClusterCas> cas(ClusterSpec spec) throws IOException {
+        try {
+            return switch (spec) {
+                case ManagedSpec _ -> state.openPki().cas();
+                case AdoptedSpec _ -> Optional.empty();
+            };
+        } catch (UncheckedIOException | OperatorException _) {
+            // The outage of a shared state has its own condition.
+            return Optional.empty();
+        }
     }
 
     private Phase rotation(ClusterSpec spec) throws IOException {

@@ -168,7 +168,7 @@ public record TakeoverPlan(
     OperatorException outdated(String source, Remedy newerSource) {
         String effect =
                 newCas
-                        ? "issues new CAs, so every client needs a new certificate"
+                        ? "issues new self-signed CAs, so every client needs a new certificate"
                         : "goes back to the settings of " + source;
         if (excluded.isPresent()) {
             effect += ", and excludes the backups since the key was replaced";

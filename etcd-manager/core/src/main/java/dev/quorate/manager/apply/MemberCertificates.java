@@ -1,12 +1,15 @@
 package dev.quorate.manager.apply;
 
 import dev.quorate.certs.AlternativeName;
-import dev.quorate.certs.CaRotation;
+import dev.quorate.certs.ClusterCas;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.MemberFiles;
+import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.spec.ClusterSpec.TlsSettings;
+import dev.quorate.manager.spec.HostSpec;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 
@@ -25,11 +28,22 @@ public interface MemberCertificates {
     }
 
     /// Enters a phase of a CA rotation.
-    void enter(CaRotation.Phase phase, String cluster, TlsSettings tls, Instant now)
+    void enter(PlanStep.EnterCaPhase step, String cluster, TlsSettings tls, Instant now)
             throws IOException;
 
     /// Deletes the certificates of a removed member.
     void delete(String member) throws IOException;
+
+    /// Checks, ahead of a change, that the CAs can issue the certificates of members on these
+    /// hosts.
+    ///
+    /// @throws dev.quorate.OperatorException if name constraints rule out an address or an extra
+    ///   name
+    static void requirePermitted(ClusterCas cas, List<HostSpec> hosts, List<String> extraNames) {
+        cas.requirePermitted(
+                hosts.stream().map(HostSpec::address).map(AlternativeName::parse).toList(),
+                extraNames.stream().map(AlternativeName::parse).toList());
+    }
 
     /// Returns an implementation backed by the cluster's own CAs.
     static MemberCertificates from(ClusterPki pki) {
@@ -43,12 +57,14 @@ public interface MemberCertificates {
             }
 
             @Override
-            public void enter(CaRotation.Phase phase, String cluster, TlsSettings tls, Instant now)
+            public void enter(
+                    PlanStep.EnterCaPhase step, String cluster, TlsSettings tls, Instant now)
                     throws IOException {
                 pki.rotation()
                         .enter(
-                                phase,
+                                step.phase(),
                                 cluster,
+                                step.caDirectory().map(Path::of),
                                 new ClusterPki.Validity(tls.caValidity(), tls.leafValidity()),
                                 now);
             }

@@ -2,6 +2,7 @@ package dev.quorate.manager.apply;
 
 import dev.quorate.OperatorException;
 import dev.quorate.certs.AlternativeName;
+import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.apply.RestoredData.NewCluster;
 import dev.quorate.manager.apply.StepOutcome.Applied;
 import dev.quorate.manager.apply.StepOutcome.Failed;
@@ -120,7 +121,7 @@ public record StepExecutor(
             case RecordMemberId recordId -> recordId(recordId, permission);
             case PlanStep.EnterCaPhase enter -> {
                 permission.check();
-                certificates.enter(enter.phase(), spec.name(), spec.tls(), clock.instant());
+                certificates.enter(enter, spec.name(), spec.tls(), clock.instant());
                 yield new Applied(Map.of());
             }
             case PlanStep.RenewCertificates renew -> {
@@ -231,7 +232,7 @@ public record StepExecutor(
 
     /// Returns the subject alternative names for a member on this host.
     public static List<AlternativeName> certificateNames(HostSpec host) {
-        return List.of(AlternativeName.parse(host.address()), AlternativeName.parse("localhost"));
+        return List.of(AlternativeName.parse(host.address()), ClusterPki.LOCALHOST);
     }
 
     private StepOutcome prepareHost(

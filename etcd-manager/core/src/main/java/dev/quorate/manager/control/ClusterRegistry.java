@@ -301,7 +301,7 @@ public final class ClusterRegistry {
                 }
                 requireNameUnused(spec.name());
                 if (caDirectory.isPresent()) {
-                    ClusterPki.requireUsable(caDirectory.get(), clock.instant());
+                    var _ = ClusterPki.checkCas(caDirectory.get(), clock.instant());
                 }
                 // The CAs may be in the destroyed cluster's directory, which is about to be moved.
                 var given =

@@ -58,7 +58,7 @@ record CaRotationPlanner(PlanContext context, RotateCa intent) {
     }
 
     private Optional<Decision> enter(Phase phase, String reason) {
-        return once(new EnterCaPhase(phase), reason);
+        return once(new EnterCaPhase(phase, intent.caDirectory()), reason);
     }
 
     private Optional<Decision> once(PlanStep step, String reason) {
@@ -68,7 +68,9 @@ record CaRotationPlanner(PlanContext context, RotateCa intent) {
     }
 
     private Optional<Decision> renew() {
-        if (context.operation().done().contains(new EnterCaPhase(Phase.FINISHING))) {
+        if (context.operation()
+                .done()
+                .contains(new EnterCaPhase(Phase.FINISHING, intent.caDirectory()))) {
             return Optional.empty();
         }
         return unreachableMember()

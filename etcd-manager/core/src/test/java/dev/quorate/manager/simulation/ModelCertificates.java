@@ -1,10 +1,10 @@
 package dev.quorate.manager.simulation;
 
 import dev.quorate.certs.AlternativeName;
-import dev.quorate.certs.CaRotation;
 import dev.quorate.certs.KeyPairDirectory;
 import dev.quorate.certs.MemberFiles;
 import dev.quorate.manager.apply.MemberCertificates;
+import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.spec.ClusterSpec.TlsSettings;
 
 import java.io.IOException;
@@ -34,9 +34,9 @@ record ModelCertificates(SimulatedProcess program) implements MemberCertificates
     }
 
     @Override
-    public void enter(CaRotation.Phase phase, String cluster, TlsSettings tls, Instant now)
+    public void enter(PlanStep.EnterCaPhase step, String cluster, TlsSettings tls, Instant now)
             throws IOException {
-        effect("enter the CA phase " + phase);
+        effect("enter the CA phase " + step.phase());
     }
 
     @Override

@@ -9,6 +9,8 @@ import dev.quorate.Subcommand;
 import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.certs.CaRotation.Phase;
+import dev.quorate.certs.ClusterCas;
+import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.claim.ClaimState;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedCluster;
@@ -36,19 +38,43 @@ public final class CaRotationService {
     ///   rotation is finished
     /// @param brokenClients the issued client certificates that stop working
     /// @param bundle the file with the old and the new client CA
-    public record Plan(ChangePlan change, boolean outage, List<String> brokenClients, Path bundle) {
+    /// @param leavesCompanyCa whether self-signed CAs replace those of a company
+    public record Plan(
+            ChangePlan change,
+            boolean outage,
+            List<String> brokenClients,
+            Path bundle,
+            boolean leavesCompanyCa) {
         public Plan with(ChangePlan other) {
-            return new Plan(other, outage, brokenClients, bundle);
+            return new Plan(other, outage, brokenClients, bundle, leavesCompanyCa);
         }
     }
 
     /// @param first `STARTING`, `SWITCHING` or `ROLLING_BACK`
+    /// @param caDirectory the new CAs for `STARTING`; without it, they are created
     /// @throws OperatorException [Failure#REFUSED] if the command does not fit the progress of the
     ///   rotation, or a member is down
-    public Plan plan(ManagedCluster cluster, Phase first, Optional<String> escrowOverride)
+    public Plan plan(
+            ManagedCluster cluster,
+            Phase first,
+            Optional<Path> caDirectory,
+            Optional<String> escrowOverride)
             throws IOException, InterruptedException {
         var rotation = cluster.pki().rotation();
         rotation.requireAllowed(first, cluster.name());
+        Optional<ClusterCas> next = rotation.nextCas();
+        if (caDirectory.isPresent()) {
+            ClusterCas given =
+                    rotation.checkCas(caDirectory.get(), cluster.name(), clock.instant());
+            MemberCertificates.requirePermitted(
+                    given, cluster.spec().hosts(), cluster.spec().extraNames());
+            next = Optional.of(given);
+        }
+        boolean leavesCompanyCa =
+                first != Phase.ROLLING_BACK
+                        && cluster.pki().cas().filter(ClusterCas::hasCompanyCa).isPresent()
+                        && next.filter(ClusterCas::hasCompanyCa).isEmpty();
+        Optional<String> source = caDirectory.map(path -> path.toAbsolutePath().toString());
         var phase = rotation.phase();
         var outage = rotation.causesOutage(clock.instant());
         // An interrupted command may have stopped a member itself, and rollback must work while one
@@ -62,6 +88,8 @@ public final class CaRotationService {
                 first.next().text()
                         + " -c "
                         + cluster.name()
+                        + source.map(path -> ShellText.arguments(List.of("--ca-dir", path)))
+                                .orElse("")
                         + escrowOverride
                                 .map(reason ->
                                         ShellText.arguments(
@@ -76,10 +104,14 @@ public final class CaRotationService {
                         ? List.<String>of()
                         : rotation.clientsOf(first == Phase.SWITCHING);
         return new Plan(
-                changes.plan(cluster, new Intent.RotateCa(first, outage, escrowOverride), command),
+                changes.plan(
+                        cluster,
+                        new Intent.RotateCa(first, outage, escrowOverride, source),
+                        command),
                 outage,
                 broken,
-                rotation.bundle());
+                rotation.bundle(),
+                leavesCompanyCa);
     }
 
     private static void requireHealthy(ManagedCluster cluster)

@@ -7,12 +7,14 @@ import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
+import dev.quorate.Warning;
 import dev.quorate.app.Caller;
 import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.cluster.ChangeResult;
 import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.CertificateStatus.Usable;
+import dev.quorate.certs.ClusterCas;
 import dev.quorate.certs.HandshakeResult;
 import dev.quorate.certs.SerialNumbers;
 import dev.quorate.certs.SigningKey;
@@ -140,10 +142,17 @@ public final class CertificateService {
                                     && DueCertificates.namesDiffer(
                                             status, cluster.spec().tls().extraNames())));
         }
-        return new Report(
-                items,
-                skipped,
-                items.stream().flatMap(item -> item.problems(cluster.name()).stream()).toList());
+        var problems = new ArrayList<CertificateInfo.CertificateProblem>();
+        items.forEach(item -> problems.addAll(item.problems(cluster.name())));
+        ClusterCas cas = cluster.pki().cas().orElseThrow();
+        Remedy rotate = cas.replacement(cluster.pki().rotation().phase(), cluster.name());
+        for (Optional<Warning> found :
+                List.of(cas.expiryWarning(clock.instant()), cas.sharedKeyWarning())) {
+            found.ifPresent(warning ->
+                    problems.add(
+                            new CertificateInfo.CertificateProblem(false, warning.text(), rotate)));
+        }
+        return new Report(items, skipped, problems);
     }
 
     /// Probes all endpoints in parallel, so that their timeouts do not add up.

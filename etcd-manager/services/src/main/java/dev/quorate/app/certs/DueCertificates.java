@@ -18,11 +18,13 @@ import dev.quorate.manager.plan.model.Intent.Renew.Due;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -99,17 +101,20 @@ final class DueCertificates {
     }
 
     /// Returns whether a server certificate has other extra names than the spec. They follow the
-    /// host's address and `localhost`.
+    /// host's address and, if the CA permits it, `localhost`.
     static boolean namesDiffer(CertificateStatus status, List<String> extraNames) {
-        return status instanceof Usable usable
-                && usable.kind() == Kind.SERVER
-                && !usable.names().stream()
-                        .skip(2)
-                        .collect(Collectors.toSet())
-                        .equals(
-                                extraNames.stream()
-                                        .map(name -> AlternativeName.parse(name).toString())
-                                        .collect(Collectors.toSet()));
+        if (!(status instanceof Usable usable) || usable.kind() != Kind.SERVER) {
+            return false;
+        }
+        Set<String> issued =
+                usable.names().stream().skip(1).collect(Collectors.toCollection(HashSet::new));
+        Set<String> wanted =
+                extraNames.stream()
+                        .map(name -> AlternativeName.parse(name).toString())
+                        .collect(Collectors.toCollection(HashSet::new));
+        issued.remove(ClusterPki.LOCALHOST.toString());
+        wanted.remove(ClusterPki.LOCALHOST.toString());
+        return !issued.equals(wanted);
     }
 
     private static Optional<String> reason(

@@ -10,6 +10,9 @@ import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.certs.ClusterCas;
+import dev.quorate.certs.ClusterPki;
+import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.claim.SettingsConfirmation;
 import dev.quorate.manager.control.AdoptedCluster;
@@ -97,6 +100,9 @@ public final class ChangeService {
     ChangePlan plan(ChangePlan.Target target, Intent intent, String command)
             throws IOException, InterruptedException {
         Cluster cluster = target.cluster();
+        if (target instanceof ChangePlan.Managed managed) {
+            requirePermittedNames(managed, intent);
+        }
         var preview = preview(target, intent);
         if (preview.end() instanceof Refuse refuse
                 && refuse.code() == ErrorCode.HOST_UNREACHABLE
@@ -114,6 +120,26 @@ public final class ChangeService {
                         ? Optional.<Refuse>empty()
                         : IncompleteLifecycle.unfinishedDestroy(cluster);
         return new ChangePlan(target, intent, command, preview, unfinishedDestroy);
+    }
+
+    /// Fails if a CA that is or will be in use does not permit an address or a name that the change
+    /// adds. Reconciling checks all of them, because the stored spec may have been edited.
+    private static void requirePermittedNames(ChangePlan.Managed target, Intent intent)
+            throws IOException {
+        var hosts = new ArrayList<>(target.desired().hosts());
+        var extraNames = new ArrayList<>(target.desired().extraNames());
+        hosts.removeIf(HostSpec::draining);
+        if (!(intent instanceof Intent.Reconcile)) {
+            hosts.removeAll(target.current().hosts());
+            extraNames.removeAll(target.current().extraNames());
+        }
+        if (hosts.isEmpty() && extraNames.isEmpty()) {
+            return;
+        }
+        ClusterPki pki = target.cluster().pki();
+        for (Optional<ClusterCas> cas : List.of(pki.cas(), pki.rotation().nextCas())) {
+            cas.ifPresent(each -> MemberCertificates.requirePermitted(each, hosts, extraNames));
+        }
     }
 
     /// Fails if the SSH key of a host is unknown or has changed. A new or changed host key is not

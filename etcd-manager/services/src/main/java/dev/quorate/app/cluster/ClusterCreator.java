@@ -15,8 +15,10 @@ import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.certs.ClusterCas;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.control.ManagedCluster;
@@ -79,18 +81,29 @@ public final class ClusterCreator {
     /// @param version for local members; empty for the default
     /// @param additions adds the settings of the command line, such as recipients
     /// @param storeGiven whether the command line names a backup store
+    /// @param caDirectory existing CAs to use instead of new ones
     public record Request(
             String name,
             Optional<ManagedSpec> file,
             int localMembers,
             Optional<EtcdVersion> version,
             UnaryOperator<ManagedSpec> additions,
-            boolean storeGiven) {
+            boolean storeGiven,
+            Optional<Path> caDirectory) {
 
         /// Returns the request for a complete spec.
-        public static Request of(ManagedSpec spec, UnaryOperator<ManagedSpec> additions) {
+        public static Request of(
+                ManagedSpec spec,
+                UnaryOperator<ManagedSpec> additions,
+                Optional<Path> caDirectory) {
             return new Request(
-                    spec.name(), Optional.of(spec), 0, Optional.empty(), additions, false);
+                    spec.name(),
+                    Optional.of(spec),
+                    0,
+                    Optional.empty(),
+                    additions,
+                    false,
+                    caDirectory);
         }
 
         /// Returns whether the creation ends with a first backup. It does on servers, unless the
@@ -130,6 +143,10 @@ public final class ClusterCreator {
         var spec = clusters.checkSharing(spec(request, interrupted), progress);
         if (interrupted.isEmpty()) {
             registry.requireNameUnused(spec.name());
+        }
+        if (request.caDirectory().isPresent()) {
+            ClusterCas cas = ClusterPki.checkCas(request.caDirectory().get(), clock.instant());
+            MemberCertificates.requirePermitted(cas, spec.hosts(), spec.extraNames());
         }
         return new Plan(request, spec, interrupted.isPresent());
     }
@@ -266,7 +283,8 @@ public final class ClusterCreator {
         var registry = clusters.registry();
         try (var _ = clusters.managerState().lockPorts()) {
             var interrupted = interrupted(registry, plan.request().name());
-            return registry.prepare(spec(plan.request(), interrupted), "", Optional.empty());
+            return registry.prepare(
+                    spec(plan.request(), interrupted), "", plan.request().caDirectory());
         }
     }
 

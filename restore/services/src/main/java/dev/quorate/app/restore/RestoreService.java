@@ -21,7 +21,10 @@ import dev.quorate.app.restore.RestoreRequest.Undecided;
 import dev.quorate.backup.catalog.DrillRecord.Phases;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.snapshot.rebuild.Trailer;
+import dev.quorate.certs.ClusterCas;
+import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -197,9 +200,19 @@ public final class RestoreService {
                         cluster,
                         plan,
                         progress);
-        if (source.isPresent()) {
-            return builder.inheriting(source.get());
+        ManagedSpec spec =
+                source.isPresent()
+                        ? builder.inheriting(source.get())
+                        : withoutSource(builder, cluster);
+        if (cluster.caDirectory().isPresent()) {
+            ClusterCas cas = ClusterPki.checkCas(cluster.caDirectory().get(), clock.instant());
+            MemberCertificates.requirePermitted(cas, spec.hosts(), spec.extraNames());
         }
+        return spec;
+    }
+
+    private ManagedSpec withoutSource(RestoredSpec builder, NewCluster cluster)
+            throws IOException, InterruptedException {
         ManagedSpec restored = builder.withoutSource();
         // The recipients of the restored backup may have been retired since.
         List<String> newest = scope.newestRecipients();

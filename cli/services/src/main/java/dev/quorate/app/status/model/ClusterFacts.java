@@ -15,6 +15,7 @@ import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.certs.CaRotation.Phase;
 import dev.quorate.certs.CertificateStatus.Usable;
+import dev.quorate.certs.ClusterCas;
 import dev.quorate.manager.apply.EndpointsHook;
 import dev.quorate.manager.claim.UnconfirmedSettings;
 import dev.quorate.manager.claim.model.ClaimConflict;
@@ -48,7 +49,9 @@ public record ClusterFacts(
         PodFacts pods) {
 
     /// The certificates in the state, and the progress of their rotation.
-    public record CertificateFacts(List<Usable> all, Phase rotation) {
+    ///
+    /// @param cas those of a managed cluster, if they are readable
+    public record CertificateFacts(List<Usable> all, Phase rotation, Optional<ClusterCas> cas) {
         public CertificateFacts {
             all = List.copyOf(all);
         }

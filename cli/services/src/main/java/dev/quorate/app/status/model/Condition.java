@@ -122,6 +122,7 @@ public record Condition(
         KIT_OUTDATED("KitOutdated", Type.PROTECTION, Severity.WARNING),
         CERTIFICATE_EXPIRING("CertificateExpiring", Type.CERTIFICATES, Severity.WARNING),
         CA_EXPIRING("CaExpiring", Type.CERTIFICATES, Severity.WARNING),
+        CA_KEY_SHARED("CaKeyShared", Type.CERTIFICATES, Severity.WARNING),
         DISK_LOW("DiskLow", Type.CAPACITY, Severity.WARNING),
         QUOTA_FILLING("QuotaFilling", Type.CAPACITY, Severity.WARNING),
         NOT_COMPACTED("NotCompacted", Type.CAPACITY, Severity.WARNING),

@@ -3,12 +3,14 @@ package dev.quorate.app.status.rules;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
+import dev.quorate.Warning;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.certs.CaRotation.Phase;
 import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.CertificateStatus.Usable;
+import dev.quorate.certs.ClusterCas;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.RenewalPolicy;
 import dev.quorate.manager.apply.CertificateValidity;
@@ -20,6 +22,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /// Reports certificates that break connections now or soon.
 final class CertificateRules {
@@ -27,6 +30,8 @@ final class CertificateRules {
             List.of(
                     Rule.single(CertificateRules::invalid),
                     Rule.single(CertificateRules::expiring),
+                    Rule.single(CertificateRules::companyCaExpiring),
+                    Rule.single(CertificateRules::caKeyShared),
                     Rule.single(CertificateRules::rotationIncomplete));
 
     private CertificateRules() {}
@@ -200,6 +205,24 @@ final class CertificateRules {
             remedy = remedy.then(Subcommand.CERTS_STATUS.on(facts.name()));
         }
         return Optional.of(Condition.of(Reason.CERTIFICATE_EXPIRING, message).withRemedy(remedy));
+    }
+
+    private static Optional<Condition> companyCaExpiring(ClusterFacts facts) {
+        return ofCas(facts, Reason.CA_EXPIRING, cas -> cas.expiryWarning(facts.now()));
+    }
+
+    private static Optional<Condition> caKeyShared(ClusterFacts facts) {
+        return ofCas(facts, Reason.CA_KEY_SHARED, ClusterCas::sharedKeyWarning);
+    }
+
+    private static Optional<Condition> ofCas(
+            ClusterFacts facts, Reason reason, Function<ClusterCas, Optional<Warning>> check) {
+        Optional<ClusterCas> cas = facts.certificates().cas();
+        Phase phase = facts.certificates().rotation();
+        return cas.flatMap(check)
+                .map(warning ->
+                        Condition.of(reason, warning.text())
+                                .withRemedy(cas.orElseThrow().replacement(phase, facts.name())));
     }
 
     static Optional<Condition> rotationIncomplete(ClusterFacts facts) {

@@ -140,11 +140,16 @@ public sealed interface Intent {
     ///   each other
     /// @param escrowOverride the operator's reason for changing hosts before the escrow has each
     ///   phase
+    /// @param caDirectory the absolute path of the new CAs, unless Quorate creates them
     @JsonTypeName("RotateCa")
-    record RotateCa(CaRotation.Phase first, boolean outage, Optional<String> escrowOverride)
+    record RotateCa(
+            CaRotation.Phase first,
+            boolean outage,
+            Optional<String> escrowOverride,
+            Optional<String> caDirectory)
             implements Intent {
         public RotateCa(CaRotation.Phase first, boolean outage) {
-            this(first, outage, Optional.empty());
+            this(first, outage, Optional.empty(), Optional.empty());
         }
     }
 

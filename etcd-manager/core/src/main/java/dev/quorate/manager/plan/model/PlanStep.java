@@ -103,8 +103,11 @@ public sealed interface PlanStep {
     sealed interface CertificateStep extends PlanStep {}
 
     /// Enters a phase of a CA rotation, which changes the files in the state directory.
+    ///
+    /// @param caDirectory see [Intent.RotateCa]
     @JsonTypeName("EnterCaPhase")
-    record EnterCaPhase(CaRotation.Phase phase) implements CertificateStep {}
+    record EnterCaPhase(CaRotation.Phase phase, Optional<String> caDirectory)
+            implements CertificateStep {}
 
     /// Issues a member's certificates and installs them on its host, without a restart.
     @JsonTypeName("RenewCertificates")
@@ -200,7 +203,9 @@ public sealed interface PlanStep {
             case RenewCertificates step -> "renew the certificates of " + step.member();
             case EnterCaPhase step ->
                     switch (step.phase()) {
-                        case STARTING -> "create the new CAs and add them to the trusted CAs";
+                        case STARTING ->
+                                (step.caDirectory().isPresent() ? "import" : "create")
+                                        + " the new CAs and add them to the trusted CAs";
                         case STARTED -> "enable the new client CA";
                         case SWITCHING -> "switch to the new CAs";
                         case FINISHING -> "remove the old CAs from the trusted CAs";
@@ -244,7 +249,9 @@ public sealed interface PlanStep {
             case RenewCertificates step -> "Renewed the certificates of " + step.member();
             case EnterCaPhase step ->
                     switch (step.phase()) {
-                        case STARTING -> "Created the new CAs and added them to the trusted CAs";
+                        case STARTING ->
+                                (step.caDirectory().isPresent() ? "Imported" : "Created")
+                                        + " the new CAs and added them to the trusted CAs";
                         case STARTED -> "Enabled the new client CA";
                         case SWITCHING -> "Switched to the new CAs";
                         case FINISHING -> "Removed the old CAs from the trusted CAs";
