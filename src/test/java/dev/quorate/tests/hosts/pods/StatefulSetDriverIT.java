@@ -146,7 +146,13 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
                         eachStagedCopy.formatted(
                                 namespace, request.incarnation(), "mv $d/hidden $d/member"));
         kubectl("scale statefulset etcd --replicas 3");
-        kubectl("wait --for jsonpath={.status.readyReplicas}=3 statefulset/etcd --timeout 3m");
+        // Beside the old members, the restored one never becomes ready.
+        String written =
+                "cd /var/lib/volumes/%s/data-etcd-0/member; find . -type f -newer quorate-incarnation"
+                        .formatted(namespace);
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(3))
+                .until(() -> !kubernetes.node().succeed(written).isBlank());
 
         assertThat(DataReplacementPlanner.next(request, target.report(), /* unverified= */ true))
                 .as("the phase after restored data has run beside the old members")

@@ -1,7 +1,5 @@
 package dev.quorate.app.notify;
 
-import com.google.common.base.Suppliers;
-
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.status.model.Condition;
@@ -14,6 +12,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
@@ -45,7 +44,17 @@ public record Repairs(
                 decisions(state),
                 now,
                 start -> changes.computeIfAbsent(start, _ -> changes(state, start)),
-                Suppliers.memoize(present::get));
+                once(present));
+    }
+
+    private static <T> Supplier<T> once(Supplier<T> source) {
+        var read = new ArrayList<T>();
+        return () -> {
+            if (read.isEmpty()) {
+                read.add(source.get());
+            }
+            return read.getFirst();
+        };
     }
 
     /// Returns the planned repairs of an incident, such as `Replacing prod-2 in 10s`. Without
