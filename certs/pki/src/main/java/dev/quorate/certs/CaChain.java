@@ -59,12 +59,15 @@ record CaChain(List<X509Certificate> certificates) {
     /// Returns whether trusting one of the two CAs means trusting the other, because they have the
     /// same key, or one is above the other.
     boolean overlaps(CaChain other) {
-        return hasKeyOf(other) || other.hasKeyOf(this);
+        return isOrIsBelow(other) || other.isOrIsBelow(this);
     }
 
-    private boolean hasKeyOf(CaChain other) {
-        return certificates.stream()
-                .anyMatch(each -> each.getPublicKey().equals(other.certificate().getPublicKey()));
+    private boolean isOrIsBelow(CaChain other) {
+        // A chain from 0.1.0 lacks its issuers.
+        return Tls.hasSigned(other.certificate(), certificate())
+                || certificates.stream()
+                        .anyMatch(each ->
+                                each.getPublicKey().equals(other.certificate().getPublicKey()));
     }
 
     /// Checks that Go and OpenSSL accept a leaf of this CA if they trust only the root.

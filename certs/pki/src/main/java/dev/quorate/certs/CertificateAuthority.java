@@ -5,6 +5,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
 
+import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.X500NameBuilder;
 import org.bouncycastle.asn1.x500.style.BCStyle;
 
@@ -87,7 +88,11 @@ public final class CertificateAuthority {
                         ? saved.certificateFile()
                         : directory.resolve(DurableWrite.CERTIFICATE);
         var trial = new CertificateRequest("any member", List.of(), BACKDATED);
-        given.chain.verify(file, given.issue(trial, now).certificate(), now);
+        X509Certificate leaf = given.issue(trial, now).certificate();
+        // Only OpenSSL checks this, so it must not keep a running cluster from renewing.
+        given.chain.requirePermittedSubject(
+                X500Name.getInstance(leaf.getSubjectX500Principal().getEncoded()));
+        given.chain.verify(file, leaf, now);
         return given;
     }
 
@@ -134,7 +139,6 @@ public final class CertificateAuthority {
     public TlsCredentials issue(CertificateRequest request, Instant now) {
         checkValid(now);
         var name = new X500NameBuilder().addRDN(BCStyle.CN, request.commonName()).build();
-        chain.requirePermittedSubject(name);
         chain.requirePermitted(request.names());
         var start = now.truncatedTo(ChronoUnit.SECONDS);
         var end = certificate().getNotAfter().toInstant();

@@ -139,12 +139,9 @@ class CompanyCaTest {
                 "root | keyUsage=digitalSignature | key usage without keyCertSign",
                 "root | basicConstraints=CA:TRUE,pathlen:0 | path length constraint",
                 "cas/client-ca | 1.2.3.4=critical,DER:0500 | unsupported critical extension",
-                // These permit only O=X, exclude CN=root, and exclude CN=peer-ca.
+                // These permit only O=X, and exclude CN=peer-ca.
                 "cas/client-ca | nameConstraints=DER:3014a0123010a40e300c310a3008060355040a0c0158 |"
                         + " do not permit the subject",
-                "cas/client-ca |"
-                    + " nameConstraints=DER:3017a1153013a411300f310d300b06035504030c04726f6f74 | do"
-                    + " not permit the subject CN=root",
                 "root |"
                     + " nameConstraints=DER:301aa1183016a41430123110300e06035504030c07706565722d6361"
                     + " | do not permit the CA \"CN=peer-ca\""

@@ -58,6 +58,7 @@ class CompanyCaIT {
         assertThat(run("cluster status -c prod -o json").out())
                 .contains("CaExpiring", "rotate-ca start -c prod --ca-dir DIR");
         run("certs status -c prod").expect(3);
+        run("backup now -c prod").expect(0);
         assertRefusesOtherNames(cluster);
 
         run("certs renew --all -c prod --yes").expect(0);
@@ -137,6 +138,8 @@ class CompanyCaIT {
         Files.writeString(
                 file, spec.replace("  tls:\n", "  tls:\n    extraNames: [etcd.other.test]\n"));
         run("cluster apply --yes -f " + file + " -c prod")
+                .expectRefusal(2, "do not permit etcd.other.test");
+        run("restore run -c prod --latest --in-place --confirm prod -f " + file)
                 .expectRefusal(2, "do not permit etcd.other.test");
         assertThat(stored).hasContent(spec);
     }

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /// Issues, locates and deletes member certificates.
 public interface MemberCertificates {
@@ -43,6 +44,14 @@ public interface MemberCertificates {
         cas.requirePermitted(
                 hosts.stream().map(HostSpec::address).map(AlternativeName::parse).toList(),
                 extraNames.stream().map(AlternativeName::parse).toList());
+    }
+
+    /// Like [#requirePermitted(ClusterCas, List, List)], for the CAs that are or will be in use.
+    static void requirePermitted(ClusterPki pki, List<HostSpec> hosts, List<String> extraNames)
+            throws IOException {
+        for (Optional<ClusterCas> cas : List.of(pki.cas(), pki.rotation().nextCas())) {
+            cas.ifPresent(each -> requirePermitted(each, hosts, extraNames));
+        }
     }
 
     /// Returns an implementation backed by the cluster's own CAs.

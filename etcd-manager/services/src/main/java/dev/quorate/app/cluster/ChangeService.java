@@ -10,8 +10,6 @@ import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.certs.ClusterCas;
-import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.claim.SettingsConfirmation;
@@ -136,10 +134,7 @@ public final class ChangeService {
         if (hosts.isEmpty() && extraNames.isEmpty()) {
             return;
         }
-        ClusterPki pki = target.cluster().pki();
-        for (Optional<ClusterCas> cas : List.of(pki.cas(), pki.rotation().nextCas())) {
-            cas.ifPresent(each -> MemberCertificates.requirePermitted(each, hosts, extraNames));
-        }
+        MemberCertificates.requirePermitted(target.cluster().pki(), hosts, extraNames);
     }
 
     /// Fails if the SSH key of a host is unknown or has changed. A new or changed host key is not

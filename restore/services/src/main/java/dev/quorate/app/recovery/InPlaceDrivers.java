@@ -7,6 +7,7 @@ import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.app.cluster.IncompleteLifecycle;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedCluster;
@@ -16,6 +17,7 @@ import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.state.ClusterRecord;
@@ -27,6 +29,7 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -143,6 +146,11 @@ public final class InPlaceDrivers {
         Optional<Path> specFile = context.options().specFile();
         ManagedSpec spec =
                 specFile.isPresent() ? relocation.spec(specFile.get()) : relocation.unmoved();
+        if (specFile.isPresent()) {
+            // The new members get their certificates only after the old ones have stopped.
+            List<HostSpec> hosts = spec.hosts().stream().filter(host -> !host.draining()).toList();
+            MemberCertificates.requirePermitted(cluster.pki(), hosts, spec.extraNames());
+        }
         var driver = new ManagedDriver(cluster.context(), spec, context.driverOptions());
         return new InPlaceTarget(
                 driver,
