@@ -94,11 +94,16 @@ public final class ClusterCas {
 
     /// Checks that these CAs can replace others, whose certificates must then stop working.
     void requireSeparateFrom(ClusterCas current) {
-        if (both().anyMatch(next -> current.both().anyMatch(next::overlaps))) {
+        if (overlaps(current)) {
             throw ErrorCode.CREDENTIALS_INVALID.error(
                     "a new CA has the key of a current CA, or one has signed the other",
                     Remedy.check("create two new keys, and request a CA for each"));
         }
+    }
+
+    /// Returns whether one side accepts certificates of the other.
+    public boolean overlaps(ClusterCas other) {
+        return both().anyMatch(own -> other.both().anyMatch(own::overlaps));
     }
 
     boolean sameAs(ClusterCas other) {

@@ -80,6 +80,10 @@ public record RestorePlan(RestorePoint point, RebuildOptions options) {
             warnings.add(
                     "The cluster gets new CAs, which are self-signed unless you pass --ca-dir:"
                             + " clients need the new CA certificate and a new client certificate.");
+        } else {
+            warnings.add(
+                    "Clusters that share a CA accept each other's clients, including root. Give"
+                            + " --ca-dir the source's CAs only if this cluster replaces it.");
         }
         return warnings;
     }

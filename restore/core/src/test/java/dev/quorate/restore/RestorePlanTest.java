@@ -39,7 +39,8 @@ class RestorePlanTest {
 
             assertThat(plan.clusterWarnings(true)).anyMatch(note -> note.contains("clients need"));
             assertThat(plan.clusterWarnings(false))
-                    .noneMatch(note -> note.contains("clients need"));
+                    .noneMatch(note -> note.contains("clients need"))
+                    .anyMatch(note -> note.contains("accept each other's clients"));
         }
     }
 }

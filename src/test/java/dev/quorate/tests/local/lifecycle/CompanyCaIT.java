@@ -50,7 +50,10 @@ class CompanyCaIT {
         run(create + elsewhere).expectRefusal(2, "do not permit 127.0.0.1");
         assertThat(quorate.stateRoot().resolve("clusters/prod")).doesNotExist();
 
-        run(create + requestCas(MEMBERS_ADDRESS, 80)).expect(0);
+        Path cas = requestCas(MEMBERS_ADDRESS, 80);
+        run(create + cas).expect(0);
+        run(create.replace("create prod", "create twin") + cas)
+                .expectRefusal(2, "cluster prod already uses these CAs");
         CreatedCluster cluster = quorate.cluster("prod", VERSION);
         Path app = issue("prod");
         assertConnects(cluster, app);

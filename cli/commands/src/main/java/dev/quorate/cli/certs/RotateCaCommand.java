@@ -175,7 +175,7 @@ public final class RotateCaCommand extends CommandGroup {
         void run(CaRotationService.Plan plan, ManagedCluster cluster)
                 throws IOException, InterruptedException {
             warn(
-                    "every client needs %s as its CA file, and a certificate that was issued after the rotation started"
+                    "every client must trust the CAs in %s, and needs a certificate that was issued after the rotation started"
                             .formatted(plan.bundle()));
             execute(
                     plan.change(),

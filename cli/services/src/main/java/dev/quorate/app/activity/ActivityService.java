@@ -13,6 +13,8 @@ import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.status.FactReader;
 import dev.quorate.backup.encryption.AgeIdentities;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -99,7 +101,7 @@ public final class ActivityService {
     }
 
     /// Returns the operations, events and incidents that the state still has.
-    public HistoryReport history(String cluster) throws IOException {
+    public HistoryReport history(@Nullable String cluster) throws IOException {
         try (var opened = clusters.open(cluster)) {
             List<ConditionPeriod> periods =
                     ConditionPeriod.read(opened.state(), Instant.EPOCH, clock.instant());

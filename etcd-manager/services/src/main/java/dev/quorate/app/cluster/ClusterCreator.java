@@ -147,8 +147,22 @@ public final class ClusterCreator {
         if (request.caDirectory().isPresent()) {
             ClusterCas cas = ClusterPki.checkCas(request.caDirectory().get(), clock.instant());
             MemberCertificates.requirePermitted(cas, spec.hosts(), spec.extraNames());
+            requireUnshared(cas, spec.name());
         }
         return new Plan(request, spec, interrupted.isPresent());
+    }
+
+    private void requireUnshared(ClusterCas cas, String name) throws IOException {
+        for (String other : clusters.managerState().clusters()) {
+            Optional<ClusterCas> used =
+                    clusters.managerState().clusterDirectory(other).openPki().cas();
+            if (!other.equals(name) && used.isPresent() && used.get().overlaps(cas)) {
+                throw ErrorCode.CREDENTIALS_INVALID.error(
+                        "cluster %s already uses these CAs, so each cluster would accept the other's clients"
+                                .formatted(other),
+                        Remedy.check("create two new keys, and request a CA for each"));
+            }
+        }
     }
 
     /// Returns whether an earlier run of this request has created the cluster, and has ended before
