@@ -42,15 +42,21 @@ final class CompletedRepairs {
             }
             return List.of(outcome + (revision > 0 ? " with revision " + revision : ""));
         }
-        var repairs = new CompletedRepairs();
+        var steps = new ArrayList<PlanStep>();
         for (Operation operation : state.journal().operations()) {
             if (operation.entries().getLast().at().isAfter(start)) {
                 operation.entries().stream()
                         .filter(entry -> entry.type() == JournalEntry.Type.DONE)
                         .flatMap(entry -> entry.step().stream())
-                        .forEach(repairs::add);
+                        .forEach(steps::add);
             }
         }
+        return describe(steps);
+    }
+
+    static List<String> describe(List<PlanStep> done) {
+        var repairs = new CompletedRepairs();
+        done.forEach(repairs::add);
         return repairs.clauses();
     }
 
@@ -62,8 +68,10 @@ final class CompletedRepairs {
                 promoted.add(step.member());
             }
             case PlanStep.RemoveMember step -> {
-                // A learner that has failed to join was never a member.
-                if (!joining.remove(step.member())) {
+                // A learner that has failed to join was never a member. Until it has started,
+                // etcd knows only its ID.
+                boolean unnamed = step.member().equals(step.id().toString());
+                if (!joining.remove(step.member()) && !unnamed) {
                     removed.add(step.member());
                 }
             }

@@ -58,7 +58,8 @@ record LearnerPlanner(PlanContext context) {
         return switch (learner.state()) {
             case UNSTARTED -> start(learner, join);
             case CRASHED -> restart(learner);
-            case LOST, CORRUPT -> remove(learner, "its data was lost before promotion");
+            case LOST, CORRUPT ->
+                    remove(learner, "it failed to start or lost its data; see its etcd log");
             case LEARNING, HEALTHY -> promote(learner);
             case UNRESPONSIVE -> restartIfStuck(learner).orElseGet(() -> await(learner));
             case UNKNOWN ->
