@@ -124,7 +124,7 @@ public record Alert(
     }
 
     /// Returns the end of this alert. Its labels stay, because Alertmanager matches them.
-    Alert resolved(Resolution resolution, Instant now) {
+    Alert resolved(IncidentOutcome resolution, Instant now) {
         var text = new TreeMap<>(annotations);
         text.keySet().removeAll(Set.of(ACTION, "description"));
         text.put("summary", summary(cluster(), resolution.summary()));

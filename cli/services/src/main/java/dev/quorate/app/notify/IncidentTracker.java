@@ -55,7 +55,7 @@ final class IncidentTracker {
             OpenIncident after = before.checked(check.incidents(), check.now());
             if (after.findings().isEmpty()) {
                 open.remove(before);
-                changes.addAll(before.resolved(Resolution.of(before, check), check.now()));
+                changes.addAll(before.resolved(IncidentOutcome.of(before, check), check.now()));
             } else {
                 open.set(open.indexOf(before), after);
             }
@@ -167,7 +167,7 @@ final class IncidentTracker {
         var kept = new ArrayList<Alert>();
         for (Alert alert : incident.alerts()) {
             if (alert.severity().compareTo(incident.severity()) > 0) {
-                changes.add(alert.resolved(Resolution.eased(alert, remains), now));
+                changes.add(alert.resolved(IncidentOutcome.eased(alert, remains), now));
             } else {
                 kept.add(alert);
             }

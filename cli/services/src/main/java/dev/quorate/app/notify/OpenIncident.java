@@ -79,7 +79,7 @@ record OpenIncident(List<Alert> alerts, List<Finding> findings) {
     }
 
     /// Returns the alerts that end this incident, the latest first.
-    List<Alert> resolved(Resolution resolution, Instant now) {
+    List<Alert> resolved(IncidentOutcome resolution, Instant now) {
         return alerts.reversed().stream().map(alert -> alert.resolved(resolution, now)).toList();
     }
 

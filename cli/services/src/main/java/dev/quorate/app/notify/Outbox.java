@@ -98,7 +98,7 @@ public final class Outbox {
     public synchronized void retain(Set<String> clusters, Instant now) {
         change(() ->
                 incidents.remove(each -> !clusters.contains(each.cluster())).stream()
-                        .flatMap(each -> each.resolved(Resolution.abandoned(), now).stream())
+                        .flatMap(each -> each.resolved(IncidentOutcome.abandoned(), now).stream())
                         .toList());
     }
 
@@ -109,7 +109,7 @@ public final class Outbox {
                 incidents.remove(each -> each.cluster().equals(cluster)).stream()
                         .filter(OpenIncident::quiet)
                         .flatMap(each ->
-                                each.resolved(Resolution.handedOver(each, now), now).stream())
+                                each.resolved(IncidentOutcome.handedOver(each, now), now).stream())
                         .toList());
     }
 

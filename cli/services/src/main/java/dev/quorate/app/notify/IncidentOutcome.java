@@ -19,12 +19,12 @@ import java.util.stream.Collectors;
 ///
 /// @param summary follows the cluster's name
 /// @param details the lines of the description
-record Resolution(String summary, List<String> details) {
+record IncidentOutcome(String summary, List<String> details) {
     /// The owner of an adopted cluster may have repaired it.
     private static final String WITHOUT_REPAIR = " without a repair by Quorate";
 
     /// Describes an incident whose conditions have all ended.
-    static Resolution of(OpenIncident incident, ClusterCheck check) {
+    static IncidentOutcome of(OpenIncident incident, ClusterCheck check) {
         Optional<Incident.Context> present = check.repairs().present().get();
         String summary = outcome(incident, check) + after(incident, check.now());
         var details = new ArrayList<String>();
@@ -44,23 +44,23 @@ record Resolution(String summary, List<String> details) {
             details.add("Still open: " + others);
             details.add("Run: " + Subcommand.CLUSTER_STATUS.on(check.cluster()).text());
         }
-        return new Resolution(summary, details);
+        return new IncidentOutcome(summary, details);
     }
 
     /// Describes an incident whose end this daemon has seen, but not the present state.
-    static Resolution handedOver(OpenIncident incident, Instant now) {
-        return new Resolution(ended(incident) + after(incident, now), List.of());
+    static IncidentOutcome handedOver(OpenIncident incident, Instant now) {
+        return new IncidentOutcome(ended(incident) + after(incident, now), List.of());
     }
 
     /// Describes an incident that has not ended, but that nothing monitors any longer.
-    static Resolution abandoned() {
-        return new Resolution(
+    static IncidentOutcome abandoned() {
+        return new IncidentOutcome(
                 "the cluster was destroyed or forgotten, and is no longer monitored", List.of());
     }
 
     /// Describes an alert that a milder one replaces.
-    static Resolution eased(Alert alert, Incident current) {
-        return new Resolution(
+    static IncidentOutcome eased(Alert alert, Incident current) {
+        return new IncidentOutcome(
                 "%s has ended, but %s".formatted(alert.label("condition"), current.summary()),
                 List.of());
     }
