@@ -19,8 +19,8 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// What the daemon will do about a cluster's members, and what was done. The functions read the
-/// state once, so that a second use cannot block.
+/// The planned and the completed repairs of a cluster's members. The functions read the state once,
+/// so that a second use cannot block.
 ///
 /// @param decisions the daemon's last decision, followed by the outstanding ones; empty if unknown
 /// @param changesSince see [CompletedRepairs#since]; empty if the state is unreadable

@@ -212,7 +212,7 @@ class IncidentTrackerTest {
         lasts(60, first, down("b").withRemedy(Remedy.check("fix b")));
 
         assertThat(new Outbox(state, channel).notifications().getLast().getFirst().annotations())
-                .containsEntry("description", "Run: fix b");
+                .containsEntry("description", "Next: fix b");
     }
 
     @Test
