@@ -173,7 +173,7 @@ class HelmInstallIT {
                 Guide.read("docs/guide/schedules.md")
                         .section("As a Kubernetes CronJob")
                         .with("kubectl create", "kubectl -n %s create".formatted(etcd.namespace()))
-                        .with("key.pem\nkubectl", "cron.pem\nkubectl")
+                        .with("--to-file key.pem", "--to-file cron.pem")
                         .with("--from-file=key.pem", "--from-file=key.pem=cron.pem")
                         .with("=ACCESS_KEY", "=" + MinioServer.ROOT.accessKeyId())
                         .with("=SECRET_KEY", "=" + MinioServer.ROOT.secretAccessKey())
