@@ -144,6 +144,34 @@ class AdoptedRecoveryScenariosTest {
                 });
     }
 
+    /// The emptied unit would elect the stopped one, which lacks the last writes.
+    @Test
+    void stoppedUnitIsNotStartedBesideAnEmptiedOne() throws IOException {
+        Story.playAdopted(
+                InstallationKind.SYSTEMD,
+                story -> {
+                    owner(story).node(2).stop();
+                    story.deployment.pass(5);
+                    story.deployment.application.close();
+                    Set<String> all = story.keys();
+                    Runnable reconnect = story.deployment.site.cutOutgoing(1);
+                    story.deployment.wipe(3, false);
+                    story.deployment.pass(30);
+                    story.deployment.manager.atEachStep((_, _) -> {
+                        if (owner(story).hasRestoredData(1)) {
+                            reconnect.run();
+                        }
+                    });
+
+                    CommandRun recovery = story.run(RECOVER).expect(0);
+
+                    assertThat(recovery.err())
+                            .contains("from etcd1")
+                            .doesNotContain("Started etcd on node h2");
+                    assertThat(story.keys()).containsAll(all);
+                });
+    }
+
     @Test
     void startedUnitsThatAreBehindTheBackupsAreReportedAndRestored() throws IOException {
         Story.playAdopted(
@@ -180,6 +208,10 @@ class AdoptedRecoveryScenariosTest {
                     story.deployment.pass(30);
                     assertThat(story.deployment.serving()).containsExactly(2, 3);
 
+                    assertThat(story.run("cluster status").err())
+                            .contains("dr recover-quorum -c prod --from etcd1 --dry-run")
+                            .doesNotContain("member start");
+                    story.run("member replace etcd1").expectRefusal(6, "may have the only copy");
                     story.run(RECOVER).expectRefusal(6, "--from MEMBER");
                     story.run(RECOVER + " --from etcd2").expectRefusal(6, "has quorum");
                     story.run(RECOVER + " --from etcd1").expect(0);

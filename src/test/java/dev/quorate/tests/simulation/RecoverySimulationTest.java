@@ -91,6 +91,18 @@ class RecoverySimulationTest {
         assertThat(failureOf(70_102, Kind.PODS)).isEmpty();
     }
 
+    /// With this seed, an emptied unit runs beside a stopped one that lacks the last write.
+    @Test
+    void emptiedUnitDoesNotElectAMemberThatIsBehind() {
+        assertThat(failureOf(70_548, Kind.NODES)).isEmpty();
+    }
+
+    /// With this seed, the manager loses its state after the swap, and the members then serve.
+    @Test
+    void restoreThatOnlyTheHostsKnowIsResumedInsteadOfUndone() {
+        assertThat(failureOf(70_352, Kind.NODES)).isEmpty();
+    }
+
     /// Returns the first line of the failure, and saves its transcript.
     private static Optional<String> failureOf(long seed, Kind kind) {
         try (Deployment deployment = kind.deploy(seed)) {

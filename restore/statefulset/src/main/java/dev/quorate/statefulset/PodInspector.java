@@ -111,7 +111,7 @@ record PodInspector(
         if (PodBlocks.annotation(pod, PodBlocks.LEFT_OUT).isEmpty()) {
             return log;
         }
-        return new NodeFacts.Log(log.writer(), log.lastIndex(), 0, log.restored());
+        return new NodeFacts.Log(log.writer(), log.lastIndex(), 0, log.restored(), log.blank());
     }
 
     private NodeFacts.Settings settings(EtcdPod template) {

@@ -29,7 +29,16 @@ class SystemdRecoveryIT extends SystemdScenario {
         assertThat(run(RECOVER).expect(0).out()).contains("no data was lost");
         etcd.nodes().forEach(etcd::awaitHealthy);
 
+        // The emptied unit bootstraps again, and its vote could elect a member that is behind.
         put(3, "only on the members");
+        node(1).succeed("systemctl stop " + Style.YAML.unit);
+        node(2).succeed("systemctl stop " + Style.YAML.unit);
+        etcd.wipe(node(3));
+        node(3).succeed("systemctl start --no-block " + Style.YAML.unit);
+        await().atMost(DEADLINE).until(() -> node(3).run("ls /srv/log/wal/*.wal").exitCode() == 0);
+        assertThat(run(RECOVER).expect(0).out()).contains("Restored revision");
+        assertServes("only on the members", 1, 2, 3);
+
         etcd.wipe(node(1));
         etcd.wipe(node(2));
         assertThat(run(RECOVER).expect(0).err()).contains("from h3");

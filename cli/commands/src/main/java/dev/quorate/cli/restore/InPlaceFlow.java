@@ -163,18 +163,7 @@ final class InPlaceFlow extends InPlaceOptions {
         plan.restore()
                 .ifPresentOrElse(
                         restore -> RestoreView.planAfterLoss(restore, verbose).forEach(lines::add),
-                        () ->
-                                lines.add(
-                                        field(
-                                                "Target",
-                                                "revision %d%s, served as revision %d"
-                                                        .formatted(
-                                                                plan.revision(),
-                                                                plan.source()
-                                                                        .map(name ->
-                                                                                " from " + name)
-                                                                        .orElse(""),
-                                                                plan.servedRevision()))));
+                        () -> lines.add(field("Target", target(plan))));
         if (plan.restore().isEmpty()) {
             plan.estimate().ifPresent(estimate -> lines.add(RestoreView.estimate(estimate, true)));
         }
@@ -237,5 +226,14 @@ final class InPlaceFlow extends InPlaceOptions {
                                                 .formatted(
                                                         result.verifiedMembers(), result.members()),
                                 Text.count(result.keys().orElseThrow(), "key")));
+    }
+
+    private static String target(InPlacePlan plan) {
+        if (plan.resumed() && plan.revision() == 0) {
+            return "the data that is already installed; its revision is unknown";
+        }
+        String source = plan.source().map(name -> " from " + name).orElse("");
+        return "revision %d%s, served as revision %d"
+                .formatted(plan.revision(), source, plan.servedRevision());
     }
 }

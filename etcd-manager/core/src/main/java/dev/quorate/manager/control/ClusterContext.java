@@ -353,7 +353,7 @@ public abstract sealed class ClusterContext permits ManagedContext, AdoptedConte
                         .comment("return to the state before it, if the restore is not wanted");
         // Only the hosts know of this restore, so there is no command to run again.
         if (last.request().equals(ClusterRecord.Request.UNKNOWN)) {
-            return record.external() ? undo : recover.comment("resume it").or(undo);
+            return recover.comment("resume it").or(undo);
         }
         boolean sourceChosen = last.revision() > 0;
         Remedy resume =

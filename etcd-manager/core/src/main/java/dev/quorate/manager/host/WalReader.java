@@ -140,6 +140,22 @@ public final class WalReader {
         return OptionalLong.empty();
     }
 
+    /// Returns whether a log has at most the entries of a bootstrap, given the start of its first
+    /// segment. Those have term 1 (`Bootstrap` in `raft/bootstrap.go`, 3.6), and every leader has a
+    /// later one.
+    public static boolean blank(byte[] start) {
+        List<ByteBuffer> records = records(start);
+        return !records.isEmpty() && records.stream().noneMatch(WalReader::isBeyondBootstrap);
+    }
+
+    private static boolean isBeyondBootstrap(ByteBuffer record) {
+        long type = type(record);
+        if (type == ENTRY) {
+            return number(record, 2, 0) > 1;
+        }
+        return type == SNAPSHOT && number(record, 1, 0) > 0;
+    }
+
     /// Returns whether `etcdutl snapshot restore` has created a log, given the start of its first
     /// segment.
     public static boolean restored(byte[] start) {

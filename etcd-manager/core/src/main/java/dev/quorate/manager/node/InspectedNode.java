@@ -51,6 +51,7 @@ record InspectedNode(
                         recorded().isPresent(),
                         emptied(),
                         obsolete.isPresent() && obsolete.equals(idInLog()),
+                        facts.log().blank(),
                         reachedIndex(),
                         separate,
                         failure);

@@ -87,12 +87,15 @@ public record NodeFacts(
     /// @param lastIndex known only for a short log of an etcd that may be down
     /// @param committedIndex at least that of the log's newest Raft snapshot; 0 if unknown
     /// @param restored whether `etcdutl snapshot restore` has created the log recently
+    /// @param blank whether the log has at most the entries of a bootstrap
     public record Log(
             Optional<HostFacts.Writer> writer,
             OptionalLong lastIndex,
             long committedIndex,
-            boolean restored) {
-        public static final Log UNREAD = new Log(Optional.empty(), OptionalLong.empty(), 0, false);
+            boolean restored,
+            boolean blank) {
+        public static final Log UNREAD =
+                new Log(Optional.empty(), OptionalLong.empty(), 0, false, false);
     }
 
     /// Returns the facts with the peer URL as the member list spells it.

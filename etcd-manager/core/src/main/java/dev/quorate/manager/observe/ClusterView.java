@@ -224,7 +224,7 @@ public record ClusterView(
 
     /// Returns whether a silent node or pod may have committed writes that the responding members
     /// lack. Members that have lost their data can bootstrap again, with the same IDs. Their
-    /// clients may soon take them past the old index, but the member of this pod has then never
+    /// clients may soon take them past the old index, but the member of this host has then never
     /// served in their cluster.
     public boolean lacksWritesOf(HostView host) {
         // A learner has only the leader's entries, and may have received some since the probes.
@@ -239,12 +239,20 @@ public record ClusterView(
                 memberAt(host.peerUrl()).isEmpty()
                         && host.requireNode().pod().filter(NodeView.PodView::survivor).isPresent();
         boolean neverServed = unlisted || hasUnservedMemberAt(host.peerUrl());
-        // A bootstrap and a restore commit one entry for each member.
-        boolean servedBefore =
-                host.requireNode().pod().isPresent()
-                        && !host.hasLogOf(MemberId.NONE)
-                        && reached > members.size();
-        return reached > appliedIndexMax() || (neverServed && servedBefore);
+        return reached > appliedIndexMax() || (neverServed && hasServedBefore(host));
+    }
+
+    private boolean hasServedBefore(HostView host) {
+        if (host.hasLogOf(MemberId.NONE)) {
+            return false;
+        }
+        NodeView node = host.requireNode();
+        if (node.pod().isPresent()) {
+            // A bootstrap and a restore commit one entry for each member.
+            return node.contents().reachedIndex() > members.size();
+        }
+        // A node's inspection shows no commit index before the log has a Raft snapshot.
+        return host.dataOwner().flatMap(DataOwner::id).isPresent() && !node.contents().blank();
     }
 
     /// Returns whether the responding members have bootstrapped their cluster with a member at this

@@ -59,6 +59,7 @@ public record NodeView(
     /// @param recorded whether Quorate has seen the current member serve from this node
     /// @param emptied whether etcd has created new data after the member's data was lost
     /// @param obsolete whether the log was that of no member when Quorate last saw the member list
+    /// @param blank whether the log has at most the entries of a bootstrap
     /// @param reachedIndex a Raft index that this data is known to have reached
     /// @param separate present if the node serves a cluster of its own
     /// @param lastExit why etcd last exited, according to its log
@@ -66,11 +67,12 @@ public record NodeView(
             boolean recorded,
             boolean emptied,
             boolean obsolete,
+            boolean blank,
             long reachedIndex,
             Optional<Separate> separate,
             MemberFailure lastExit) {
         public static final Contents NONE =
-                new Contents(false, false, false, 0, Optional.empty(), MemberFailure.NONE);
+                new Contents(false, false, false, false, 0, Optional.empty(), MemberFailure.NONE);
     }
 
     /// A cluster that has its own quorum.

@@ -114,6 +114,11 @@ final class DataDir {
         return log.isEmpty() ? 0 : log.getLast().term();
     }
 
+    /// Returns whether the log has at most the entries of a bootstrap.
+    boolean blank() {
+        return log.stream().allMatch(entry -> entry.term() <= 1 && entry.change().ofMembership());
+    }
+
     long appliedIndex() {
         return committed == 0 ? 0 : entry(committed).index();
     }

@@ -317,7 +317,12 @@ public final class ModelNode {
                 settings,
                 service,
                 storage,
-                new NodeFacts.Log(host.writer(), host.logEnd(), 0, false),
+                new NodeFacts.Log(
+                        host.writer(),
+                        host.logEnd(),
+                        0,
+                        false,
+                        machine.data().filter(DataDir::blank).isPresent()),
                 machine.token,
                 runsScript,
                 runsKubeadm,

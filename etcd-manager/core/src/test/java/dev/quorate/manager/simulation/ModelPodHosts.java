@@ -169,7 +169,7 @@ final class ModelPodHosts implements NodeHosts {
 
     private static NodeFacts.Log log(ModelNode node, NodeFacts.Log log) {
         long committed = node.machine().data().map(DataDir::appliedIndex).orElse(0L);
-        return new NodeFacts.Log(log.writer(), log.lastIndex(), committed, false);
+        return new NodeFacts.Log(log.writer(), log.lastIndex(), committed, false, log.blank());
     }
 
     private Optional<NodeProblem> denial() {

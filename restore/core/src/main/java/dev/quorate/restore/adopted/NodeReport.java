@@ -109,7 +109,11 @@ public record NodeReport(Map<String, String> values) {
         boolean restored =
                 WalReader.restored(bytes("origin")) && committedIndex < RESTORED_INDEX_MAX;
         return new NodeFacts.Log(
-                WalReader.writer(bytes("head")), lastIndex, committedIndex, restored);
+                WalReader.writer(bytes("head")),
+                lastIndex,
+                committedIndex,
+                restored,
+                WalReader.blank(bytes("origin")));
     }
 
     private String value(String key) {

@@ -18,6 +18,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.PlanStep.StartMember;
 import dev.quorate.manager.plan.model.Rejection;
@@ -58,10 +59,34 @@ public final class QuorumStarter {
 
     /// Returns false if no member can be started, and too few are running to win an election.
     boolean mayHelp(ClusterView view) throws IOException, InterruptedException {
-        if (restarts.isPresent() && !restarts.get().restartable().isEmpty()) {
+        if (!restartable().isEmpty()) {
             return true;
         }
         return majorityMayRun(view) || view.hosts().stream().anyMatch(QuorumStarter::mayStart);
+    }
+
+    /// Returns the stopped members of an adopted cluster that are safe to start. There are none
+    /// while a node runs without its data. Its member has the old ID and an empty log, so it could
+    /// elect a member that lacks acknowledged writes (Raft, section 5.4.1).
+    private List<MemberRestarts.Stopped> restartable() throws IOException, InterruptedException {
+        if (restarts.isEmpty()) {
+            return List.of();
+        }
+        List<MemberRestarts.Stopped> stopped = restarts.get().restartable();
+        if (stopped.isEmpty()) {
+            return stopped;
+        }
+        List<HostView> nodes = cluster.observeWithHosts(Cluster.PROBE_TIMEOUT).hosts();
+        if (nodes.stream().anyMatch(QuorumStarter::runsWithoutData)) {
+            return List.of();
+        }
+        return stopped;
+    }
+
+    private static boolean runsWithoutData(HostView node) {
+        NodeView.Contents contents = node.requireNode().contents();
+        return node.running()
+                && (node.data() == HostView.Data.NONE || contents.emptied() || contents.blank());
     }
 
     /// Returns whether the host has a stopped member of this cluster that can start. Only a member
@@ -92,9 +117,7 @@ public final class QuorumStarter {
             return List.of();
         }
         if (restarts.isPresent()) {
-            return restarts.get().restartable().stream()
-                    .map(MemberRestarts.Stopped::member)
-                    .toList();
+            return restartable().stream().map(MemberRestarts.Stopped::member).toList();
         }
         if (seen.hosts().stream().noneMatch(QuorumStarter::mayStart)) {
             return List.of();
@@ -155,8 +178,7 @@ public final class QuorumStarter {
             var view = observation.take();
             var steps = new ArrayList<ChangeResult.Step>();
             var begun = Stopwatch.start(cluster.clock());
-            List<MemberRestarts.Stopped> stopped =
-                    hasQuorum(view) ? List.of() : restarts.orElseThrow().restartable();
+            List<MemberRestarts.Stopped> stopped = hasQuorum(view) ? List.of() : restartable();
             for (MemberRestarts.Stopped node : stopped) {
                 progress.done(node.restart());
                 steps.add(

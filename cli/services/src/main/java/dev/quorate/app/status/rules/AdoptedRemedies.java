@@ -67,6 +67,9 @@ record AdoptedRemedies(ClusterFacts facts, AdoptedAccess access) {
         if (member.responded()) {
             return Optional.of(remedy);
         }
+        if (seen.member().peerUrls().stream().anyMatch(facts.view()::hasUnservedMemberAt)) {
+            return Optional.of(remedy.then(compareWithOthers(name)));
+        }
         remedy = remedy.then(command(Subcommand.MEMBER_START, name).comment("if etcd is stopped"));
         if (canReplace(name)) {
             return Optional.of(
@@ -76,6 +79,16 @@ record AdoptedRemedies(ClusterFacts facts, AdoptedAccess access) {
         }
         return Optional.of(
                 remedy.or(runbook().comment("if it keeps crashing, or its data is lost")));
+    }
+
+    /// A member that has never served in this cluster has the only copy of the data if the others
+    /// have started empty. A start would then overwrite its log.
+    private Remedy compareWithOthers(String name) {
+        return Subcommand.DR_RECOVER_QUORUM
+                .on(facts.name())
+                .with("--from", name, "--dry-run")
+                .comment("it has never served here, so the others may have started empty")
+                .or(command(Subcommand.MEMBER_REPLACE, name).comment("if it has no data"));
     }
 
     /// Returns the steps that [#repair] lacks for a learner or a dead member.
