@@ -97,6 +97,12 @@ class RecoverySimulationTest {
         assertThat(failureOf(70_548, Kind.NODES)).isEmpty();
     }
 
+    /// With this seed, the survivor refills two emptied members while the prompt waits.
+    @Test
+    void logsThatAppearAfterThePlanAreNoMajority() {
+        assertThat(failureOf(80_423, Kind.NODES)).isEmpty();
+    }
+
     /// With this seed, the manager loses its state after the swap, and the members then serve.
     @Test
     void restoreThatOnlyTheHostsKnowIsResumedInsteadOfUndone() {

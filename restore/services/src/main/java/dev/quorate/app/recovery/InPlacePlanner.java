@@ -258,7 +258,7 @@ public final class InPlacePlanner implements Closeable {
         InPlaceDriver.Layout layout = confirmed.order().layout();
         SelectedData data =
                 selectBest(confirmed.request(), state, confirmed.choice().from(), stopped, layout);
-        return work(confirmed.request(), data, layout);
+        return work(confirmed.request(), data, layout).after(confirmed);
     }
 
     private InPlacePlan planFromBest(Request request, Wanted from)

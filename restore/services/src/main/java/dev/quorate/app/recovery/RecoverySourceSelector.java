@@ -99,6 +99,16 @@ record RecoverySourceSelector(
             return unreadable;
         }
 
+        /// Counts no log towards a majority that an earlier comparison did not find. Its member may
+        /// have lost its data, and have received it again from one that lacks the last writes.
+        Choice after(Choice earlier) {
+            boolean hasNewLogs = !earlier.unreadableSince(this).isEmpty();
+            if (hasNewLogs && !earlier.complete()) {
+                return new Choice(sources, selected, from, /* complete= */ false, otherClusters);
+            }
+            return this;
+        }
+
         /// Moves the selected snapshot to a holder, unless the backups are selected.
         void holdSelected(SurvivorCopy holder) throws IOException {
             RecoverySource.Usable usable = selected.orElseThrow();

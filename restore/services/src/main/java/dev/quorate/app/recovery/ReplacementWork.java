@@ -38,6 +38,11 @@ public record ReplacementWork(
                 && (discards.isEmpty() || request().kind() == Request.Kind.UNDO);
     }
 
+    /// See [RecoverySourceSelector.Choice#after].
+    ReplacementWork after(ReplacementWork earlier) {
+        return new ReplacementWork(order, source, choice.after(earlier.choice()), discards, v2Loss);
+    }
+
     /// Returns the outcome, if this is a quorum recovery.
     Optional<InPlaceResult.Recovered> recovered() {
         if (request().kind() != Request.Kind.RECOVERY) {
