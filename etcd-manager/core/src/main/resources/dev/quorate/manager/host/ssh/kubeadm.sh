@@ -3,11 +3,19 @@ manifests=/etc/kubernetes/manifests
 # The kubelet ignores this directory. It is on the same file system, so a manifest is moved atomically.
 stopped=$manifests/.quorate-stopped
 
+# While its API server has no etcd or an empty one, a kubelet exits about once a minute, and systemd starts it again.
+require_active_kubelet() {
+    case $(systemctl show -p ActiveState --value kubelet.service) in
+        active | activating) ;;
+        *) refuse "kubelet.service is not active" ;;
+    esac
+}
+
 # Prints the path and the content of every file that the kubelet reads, and of every stopped manifest.
 list_manifests() {
     [ "$(systemctl show -p LoadState --value kubelet.service)" = loaded ] || refuse "kubelet.service is not installed"
     # Without a working kubelet, a stopped control plane would not start again.
-    [ -d "$stopped" ] || ! enabled || systemctl -q is-active kubelet.service || refuse "kubelet.service is not active"
+    [ -d "$stopped" ] || ! enabled || require_active_kubelet
     for file in "$manifests"/* "$stopped"/*; do
         [ -f "$file" ] || continue
         case ${file##*/} in
@@ -239,11 +247,7 @@ install_files() {
 
 # activity PEER_URLS. Prints a value of NodeView.Activity.
 activity() {
-    # While its API server has no etcd, a restarted kubelet exits about once a minute, and systemd starts it again.
-    case $(systemctl show -p ActiveState --value kubelet.service) in
-        active | activating) ;;
-        *) refuse "kubelet.service is not active" ;;
-    esac
+    require_active_kubelet
     if [ ! -e "$stopped/etcd.yaml" ]; then
         if enabled; then echo RUNNING; else echo STOPPED; fi
     elif enabled || [ -n "$(etcd_processes "$1")" ]; then
