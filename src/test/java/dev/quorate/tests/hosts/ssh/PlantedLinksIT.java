@@ -251,7 +251,9 @@ class PlantedLinksIT {
 
     @Test
     void hostCheckFollowsNoLink() throws Exception {
-        var script = scriptAt("cli/services/src/main/resources/dev/quorate/app/host/check-host.sh");
+        var script =
+                scriptAt(
+                        "etcd-manager/services/src/main/resources/dev/quorate/app/host/check-host.sh");
         var disk = script.replace("\nexit 0", "\ndata=$DATA; disk");
 
         assertThat(followedLinks(disk, "run login planted | grep ^fsync")).isEmpty();
