@@ -26,6 +26,7 @@
         <module>etcd-manager/services</module>
         <module>backup/core</module>
         <module>backup/s3</module>
+        <module>backup/azure</module>
         <module>backup/services</module>
         <module>restore/core</module>
         <module>restore/services</module>
@@ -48,6 +49,13 @@
         <awaitility.version>4.4.1</awaitility.version>
         <jazzer.version>0.30.0</jazzer.version>
         <awssdk.version>2.61.7</awssdk.version>
+        <azure-blob.version>12.37.2</azure-blob.version>
+        <azure-http.version>1.1.7</azure-http.version>
+        <azure-identity.version>1.19.0</azure-identity.version>
+        <!-- The versions that those three depend on. -->
+        <azure-core.version>1.61.0</azure-core.version>
+        <azure-storage-common.version>12.36.2</azure-storage-common.version>
+        <msal4j.version>1.26.0</msal4j.version>
         <bouncycastle.version>1.87</bouncycastle.version>
         <commons-compress.version>1.28.0</commons-compress.version>
         <errorprone.version>2.50.0</errorprone.version>
@@ -169,6 +177,11 @@
             </dependency>
             <dependency>
                 <groupId>dev.quorate</groupId>
+                <artifactId>quorate-backup-azure</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>dev.quorate</groupId>
                 <artifactId>quorate-backup-services</artifactId>
                 <version>${project.version}</version>
             </dependency>
@@ -239,6 +252,64 @@
                 <version>${awssdk.version}</version>
                 <type>pom</type>
                 <scope>import</scope>
+            </dependency>
+            <dependency>
+                <groupId>com.azure</groupId>
+                <artifactId>azure-core</artifactId>
+                <version>${azure-core.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>com.azure</groupId>
+                <artifactId>azure-core-http-jdk-httpclient</artifactId>
+                <version>${azure-http.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>com.azure</groupId>
+                <artifactId>azure-storage-blob</artifactId>
+                <version>${azure-blob.version}</version>
+                <exclusions>
+                    <!-- Its Netty 4.1 cannot run beside gRPC's 4.2. -->
+                    <exclusion>
+                        <groupId>com.azure</groupId>
+                        <artifactId>azure-core-http-netty</artifactId>
+                    </exclusion>
+                </exclusions>
+            </dependency>
+            <dependency>
+                <groupId>com.azure</groupId>
+                <artifactId>azure-storage-common</artifactId>
+                <version>${azure-storage-common.version}</version>
+                <exclusions>
+                    <exclusion>
+                        <groupId>com.azure</groupId>
+                        <artifactId>azure-core-http-netty</artifactId>
+                    </exclusion>
+                </exclusions>
+            </dependency>
+            <dependency>
+                <groupId>com.azure</groupId>
+                <artifactId>azure-identity</artifactId>
+                <version>${azure-identity.version}</version>
+                <exclusions>
+                    <exclusion>
+                        <groupId>com.azure</groupId>
+                        <artifactId>azure-core-http-netty</artifactId>
+                    </exclusion>
+                    <!-- Only the logins of desktops need these native libraries. -->
+                    <exclusion>
+                        <groupId>com.microsoft.azure</groupId>
+                        <artifactId>msal4j-persistence-extension</artifactId>
+                    </exclusion>
+                    <exclusion>
+                        <groupId>net.java.dev.jna</groupId>
+                        <artifactId>jna-platform</artifactId>
+                    </exclusion>
+                </exclusions>
+            </dependency>
+            <dependency>
+                <groupId>com.microsoft.azure</groupId>
+                <artifactId>msal4j</artifactId>
+                <version>${msal4j.version}</version>
             </dependency>
             <dependency>
                 <groupId>tools.jackson</groupId>
@@ -737,6 +808,7 @@
                         <ignoreUnusedRuntime>true</ignoreUnusedRuntime>
                         <ignoredUnusedDeclaredDependencies>
                             <!-- No code refers to a plug-in. -->
+                            <dependency>dev.quorate:quorate-backup-azure</dependency>
                             <dependency>dev.quorate:quorate-backup-s3</dependency>
                             <dependency>dev.quorate:quorate-restore-nodes</dependency>
                             <dependency>dev.quorate:quorate-restore-statefulset</dependency>

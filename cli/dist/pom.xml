@@ -22,6 +22,11 @@
         </dependency>
         <dependency>
             <groupId>dev.quorate</groupId>
+            <artifactId>quorate-backup-azure</artifactId>
+            <scope>runtime</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
             <artifactId>quorate-restore-nodes</artifactId>
             <scope>runtime</scope>
         </dependency>

@@ -78,6 +78,11 @@
         </dependency>
         <dependency>
             <groupId>dev.quorate</groupId>
+            <artifactId>quorate-backup-azure</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
             <artifactId>quorate-backup-services</artifactId>
             <scope>test</scope>
         </dependency>
@@ -243,6 +248,26 @@
         <dependency>
             <groupId>org.testcontainers</groupId>
             <artifactId>testcontainers</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>com.azure</groupId>
+            <artifactId>azure-core</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>com.azure</groupId>
+            <artifactId>azure-core-http-jdk-httpclient</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>com.azure</groupId>
+            <artifactId>azure-storage-blob</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>com.azure</groupId>
+            <artifactId>azure-storage-common</artifactId>
             <scope>test</scope>
         </dependency>
         <dependency>
@@ -509,6 +534,10 @@
                 <dependency>
                     <groupId>dev.quorate</groupId>
                     <artifactId>quorate-backup-s3</artifactId>
+                </dependency>
+                <dependency>
+                    <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-backup-azure</artifactId>
                 </dependency>
                 <dependency>
                     <groupId>dev.quorate</groupId>

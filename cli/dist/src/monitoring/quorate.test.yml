@@ -461,7 +461,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: bad, severity: warning}
             exp_annotations:
-              summary: "The local clock differs from the S3 server of bad. S3 rejects requests at 15 minutes of skew."
+              summary: "The local clock differs from the backup store of bad. S3 and Azure reject requests at 15 minutes of skew."
               runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#clockskew"
   - name: QuorateHistoryDiverged
     interval: 1m

@@ -30,7 +30,8 @@ signingKey:
   existingSecret: ""
 
 store:
-  # A Secret whose keys become environment variables, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+  # A Secret whose keys become environment variables, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or
+  # AZURE_STORAGE_KEY.
   existingSecret: ""
 
 identity:

@@ -21,8 +21,9 @@ options:
   saved_kit: {description: The public lines of the kit on the controller., type: dict}
 """
 
-# No option here confirms a weakening or trusts other backups. Those that begin with "s3-" are allowed too.
+# No option here confirms a weakening or trusts other backups. A store's options are allowed too.
 ADOPT_OPTIONS = "discover ssh ssh-key endpoints cacert cert key user password-file installation repair store".split()
+STORE_OPTIONS = ("s3-", "azure-")
 
 # The conditions for which "cluster adopt" exits with 3. They last until the operator restores or accepts the loss.
 OTHER_ETCD = ("HistoryLost", "MinorityServing")
@@ -107,8 +108,8 @@ class Cluster:
     def adopt_command(self):
         command = ["cluster", "adopt", "--cluster=" + self.name]
         for option, value in self.module.params["adopt"].items():
-            if option not in ADOPT_OPTIONS and not option.startswith("s3-"):
-                self.refuse(f"quorate_adopt cannot have the option {option}", f"Use only {', '.join(ADOPT_OPTIONS)} and s3-*.")
+            if option not in ADOPT_OPTIONS and not option.startswith(STORE_OPTIONS):
+                self.refuse(f"quorate_adopt cannot have the option {option}", f"Use only {', '.join(ADOPT_OPTIONS)}, s3-* and azure-*.")
             if value is False:
                 self.refuse(
                     f"quorate_adopt cannot turn off the option {option}, because an adoption keeps earlier settings",

@@ -234,7 +234,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "The local clock differs from the S3 server of {{ $labels.cluster }}. S3 rejects requests at 15 minutes of skew."
+          summary: "The local clock differs from the backup store of {{ $labels.cluster }}. S3 and Azure reject requests at 15 minutes of skew."
           runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#clockskew"
       - alert: QuorateHistoryDiverged
         expr: >

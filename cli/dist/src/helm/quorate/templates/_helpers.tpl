@@ -112,6 +112,7 @@ file:///var/lib/quorate/store
   {{- if .caFile }} --s3-ca {{ base .caFile }}{{ end }}
   {{- with .profile }} --s3-profile {{ . }}{{ end }}
 {{- end }}
+{{- with dig "backup" "azure" "endpoint" "" .Values.cluster.spec }} --azure-endpoint {{ . }}{{ end }}
 {{- end }}
 
 {{/* Not empty if new backups are encrypted. */}}

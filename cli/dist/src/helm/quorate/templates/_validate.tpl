@@ -28,7 +28,7 @@
     {{- $durable = or $durable (hasPrefix (printf "file://%s/" (clean .mountPath)) (print $url "/")) }}
   {{- end }}
   {{- if not $durable }}
-    {{- $problems = append $problems (printf "cluster.spec.backup.%s: %s would be deleted with the pod; use s3://, or a directory in extraVolumeMounts" $value $url) }}
+    {{- $problems = append $problems (printf "cluster.spec.backup.%s: %s would be deleted with the pod; use s3://, azure://, or a directory in extraVolumeMounts" $value $url) }}
   {{- end }}
 {{- end }}
 

@@ -66,6 +66,7 @@ class ModulesTest {
     @ParameterizedTest
     @CsvSource({
         "backup/s3, cli/dist",
+        "backup/azure, cli/dist",
         "restore/statefulset, cli/dist",
         "restore/nodes, cli/commands cli/dist"
     })

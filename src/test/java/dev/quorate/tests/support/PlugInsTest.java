@@ -16,7 +16,7 @@ class PlugInsTest {
     @Test
     void everyKindOfAddressHasASchemeAndAProvider() {
         List<StoreAddress> examples =
-                Stream.of("file:///srv/backups", "s3://backups/etcd")
+                Stream.of("file:///srv/backups", "s3://backups/etcd", "azure://acme/backups/etcd")
                         .map(StoreAddress::parse)
                         .toList();
 

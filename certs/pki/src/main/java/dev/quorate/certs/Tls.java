@@ -221,9 +221,14 @@ public final class Tls {
         return trustManager(machineCas());
     }
 
+    /// Returns a context for clients that uses [#systemTrustManager].
+    public static SSLContext systemContext() throws IOException {
+        return context(List.of(), systemTrustManager());
+    }
+
     /// Returns a socket factory that uses [#systemTrustManager].
     public static SSLSocketFactory systemSocketFactory() throws IOException {
-        return context(List.of(), systemTrustManager()).getSocketFactory();
+        return systemContext().getSocketFactory();
     }
 
     /// Returns a socket factory for mutual TLS from PEM files.

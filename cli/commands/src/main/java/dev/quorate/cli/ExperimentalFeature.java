@@ -24,7 +24,8 @@ enum ExperimentalFeature {
     REBUILD_ON_OTHER_ADDRESSES(
             "Rebuilding a control plane on other addresses", "backup export-files --to-node"),
     HTTP_API("The JSON API", "ui --token"),
-    ANSIBLE_ROLE("The Ansible role");
+    ANSIBLE_ROLE("The Ansible role"),
+    AZURE("Backups in Azure Blob Storage");
 
     private final String title;
     private final List<String> marks;

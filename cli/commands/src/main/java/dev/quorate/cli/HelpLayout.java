@@ -152,6 +152,7 @@ final class HelpLayout {
                     "(?!backup hold).* --reason",
                     "--(to-)?s3-(region|path-style|ca|profile|sse|kms-key-id|storage-class)",
                     "(?!cluster (adopt|create)).* --s3-endpoint",
+                    "--(to-)?azure-endpoint",
                     "--(store-time|trust|recipient|escrow-recipient)",
                     "--(branch|allow-mismatch|files-at|accept-file|from-cluster|deleted-before)",
                     "(?!certs ).* --ca-dir",

@@ -42,7 +42,8 @@ public final class Main {
             Pattern.compile("(status|cluster status|cluster list|member list)( .*)?");
 
     private static final Pattern OWN_VARIABLE =
-            Pattern.compile("(QUORATE|ETCDCTL|AWS)_.*|XDG_.*_HOME|HOME|KUBECONFIG|SSL_CERT_FILE");
+            Pattern.compile(
+                    "(QUORATE|ETCDCTL|AWS|AZURE)_.*|XDG_.*_HOME|HOME|KUBECONFIG|SSL_CERT_FILE");
 
     /// The JVM puts this in place of bytes that it cannot decode.
     private static final int REPLACEMENT_CHARACTER = 0xFFFD;
@@ -190,9 +191,9 @@ public final class Main {
     /// Must be called before any logger is created.
     public static void useSimpleLogger() {
         System.setProperty("slf4j.internal.verbosity", "WARN");
-        System.setProperty("org.slf4j.simpleLogger.log." + DaemonLog.PROXY_PARSER, "off");
-        System.setProperty("org.slf4j.simpleLogger.log." + DaemonLog.ETCD_RETRIES, "off");
-        System.setProperty("org.slf4j.simpleLogger.log." + DaemonLog.KUBERNETES_CLIENT, "off");
+        for (String logger : DaemonLog.SILENCED) {
+            System.setProperty("org.slf4j.simpleLogger.log." + logger, "off");
+        }
         // Without a handler, gRPC prints no stack trace for each name that does not resolve.
         System.setProperty("java.util.logging.config.file", "/dev/null");
         System.setProperty("slf4j.provider", "org.slf4j.simple.SimpleServiceProvider");

@@ -17,17 +17,23 @@ import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 
 /// Sends the daemon's log to standard error, and limits libraries to warnings.
 public final class DaemonLog {
-    /// The AWS SDK's logger that quotes a proxy variable, with its password, if it cannot parse it.
-    public static final String PROXY_PARSER = "software.amazon.awssdk.utils.internal.proxy";
-
-    /// The logger of jetcd's retries. Quorate reports the failed call itself.
-    public static final String ETCD_RETRIES = "io.etcd.jetcd.impl";
-
-    /// Warns when a broken WebSocket is closed. Quorate reports the failed call itself.
-    public static final String KUBERNETES_CLIENT = "io.fabric8";
+    /// The loggers of libraries that no process may use. Quorate reports each failed call itself.
+    public static final List<String> SILENCED =
+            List.of(
+                    // Quotes a proxy variable, with its password, if it cannot parse it.
+                    "software.amazon.awssdk.utils.internal.proxy",
+                    // These log every failed request, whose URL may have a SAS.
+                    "com.azure",
+                    "com.microsoft.aad",
+                    "reactor",
+                    // Logs jetcd's retries.
+                    "io.etcd.jetcd.impl",
+                    // Warns when a broken WebSocket is closed.
+                    "io.fabric8");
 
     /// Warns about every name that does not resolve. Quorate reports the failed call itself.
     private static final String GRPC_CHANNELS = "io.grpc.internal.ManagedChannelImpl";
@@ -55,9 +61,7 @@ public final class DaemonLog {
         var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
         root.setLevel(Level.WARN);
         root.addAppender(appender);
-        context.getLogger(PROXY_PARSER).setLevel(Level.OFF);
-        context.getLogger(ETCD_RETRIES).setLevel(Level.OFF);
-        context.getLogger(KUBERNETES_CLIENT).setLevel(Level.OFF);
+        SILENCED.forEach(name -> context.getLogger(name).setLevel(Level.OFF));
         context.getLogger(GRPC_CHANNELS).setLevel(Level.ERROR);
         context.getLogger("dev.quorate").setLevel(Level.INFO);
         SLF4JBridgeHandler.removeHandlersForRootLogger();

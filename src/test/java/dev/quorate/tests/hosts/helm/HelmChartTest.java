@@ -173,6 +173,27 @@ class HelmChartTest {
     }
 
     @Test
+    void azureStoreReachesTheSpecAndTheRestoreCommands() {
+        String endpoint = "https://acme.blob.core.usgovcloudapi.net";
+        String values =
+                "-f endpoints --set"
+                    + " cluster.spec.backup.store=azure://acme/etcd,cluster.spec.backup.azure.endpoint="
+                        + endpoint;
+
+        String notes =
+                workstation
+                        .succeed("helm install prod $CHART --dry-run=client " + values)
+                        .replaceFirst("(?s).*NOTES:", "");
+
+        assertThat(spec(render(values)).backup().store().orElseThrow().id())
+                .isEqualTo("azure://acme/etcd at " + endpoint);
+        assertThat(notes)
+                .contains(
+                        "--store azure://acme/etcd --azure-endpoint " + endpoint,
+                        "adopt --deployment");
+    }
+
+    @Test
     void mayPatchOnlyTheStatefulSetAndItsPods() {
         List<JsonNode> patching =
                 only(render("-f repair"), "Role")

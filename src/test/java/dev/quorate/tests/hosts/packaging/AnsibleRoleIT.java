@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.tests.local.alerts.Receiver;
 import dev.quorate.tests.local.installation.Guide;
 import dev.quorate.tests.support.AdoptedRelease;
+import dev.quorate.tests.support.AzuriteServer;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.MinioServer;
 import dev.quorate.tests.support.hosts.Artifacts;
@@ -18,9 +19,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Base64;
 
@@ -47,7 +50,7 @@ class AnsibleRoleIT {
         try (var etcd = SystemdEtcd.start(SystemdEtcd.Style.KUBESPRAY, AdoptedRelease.VERSION);
                 var s3 = startStore(etcd.hosts())) {
             TestHost node = etcd.hosts().host(1);
-            String playbook = prepare(etcd.hosts(), node, s3).yaml();
+            String playbook = prepare(etcd.hosts(), node, s3.endpoint()).yaml();
             node.succeed(etcd.etcdctl(node) + "put /app/greeting hello");
 
             assertThat(play(playbook, "--check").expect(0).out()).contains("changed=3 ");
@@ -66,6 +69,44 @@ class AnsibleRoleIT {
             keepsBothOfTwoKits(playbook, node, saved);
             failsWhileEtcdIsNotTheOneInTheBackups(playbook, etcd);
             assertThat(kit).hasContent(saved);
+        }
+    }
+
+    /// This also runs Azure's SDK on the package's runtime, and in the daemon's unit.
+    @Test
+    void adoptsWithAStoreInAzure() throws Exception {
+        try (var etcd = SystemdEtcd.start(SystemdEtcd.Style.KUBESPRAY, AdoptedRelease.VERSION);
+                var azure =
+                        AzuriteServer.start(
+                                directory.resolve("azurite"), etcd.hosts().bridgeAddress())) {
+            azure.container("etcd");
+            TestHost node = etcd.hosts().host(1);
+            String playbook =
+                    prepare(etcd.hosts(), node, azure.endpoint())
+                            .yaml()
+                            .replace("s3://etcd-backups", "azure://acmebackups/etcd")
+                            .replace("s3-endpoint", "azure-endpoint")
+                            .replaceAll(" +(s3-path-style|AWS_SECRET_ACCESS_KEY):.*\n", "")
+                            .replaceFirst(
+                                    "AWS_ACCESS_KEY_ID:.*",
+                                    "AZURE_STORAGE_KEY: \"{{ vault_azure_key }}\"");
+            Files.writeString(
+                    directory.resolve("inventory"),
+                    "vault_azure_key=" + AzuriteServer.KEY + "\n",
+                    StandardOpenOption.APPEND);
+
+            play(playbook, "").expect(0);
+
+            assertChangesNothing(playbook, node);
+            // A new shell has only the daemon's saved key.
+            assertThat(node.succeed(QUORATE + "backup now -c prod"))
+                    .contains("azure://acmebackups/etcd/prod/");
+            CommandRun wrongKey =
+                    node.run("AZURE_STORAGE_KEY=d3Jvbmc= quorate daemon install --yes");
+            assertThat(wrongKey.err()).contains("rejected the credentials");
+            assertThat(node.succeed("cat /etc/quorate/store.env")).contains(AzuriteServer.KEY);
+            assertThat(node.succeed("journalctl --all -u quorate"))
+                    .doesNotContain(AzuriteServer.KEY);
         }
     }
 
@@ -117,7 +158,7 @@ class AnsibleRoleIT {
         try (var hosts = TestHosts.start(4);
                 var s3 = startStore(hosts)) {
             TestHost manager = hosts.host(4);
-            Guide page = prepare(hosts, manager, s3);
+            Guide page = prepare(hosts, manager, s3.endpoint());
             String playbook =
                     page.yaml().split(" +quorate_adopt:")[0] + page.section("Apply a spec").yaml();
             manager.upload(hosts.identityFile(), "/etc/quorate/id_ed25519");
@@ -186,7 +227,7 @@ class AnsibleRoleIT {
     }
 
     /// Writes the inventory and the secrets, and returns the page with this test's addresses.
-    private Guide prepare(TestHosts hosts, TestHost target, MinioServer s3) throws IOException {
+    private Guide prepare(TestHosts hosts, TestHost target, URI store) throws IOException {
         target.installPackages("python3", "python3-apt");
         String version = AdoptedRelease.QUORATE_VERSION;
         PackageIT.uploadEtcd(target, version, "/usr/lib/quorate/etcd/" + version);
@@ -214,7 +255,7 @@ class AnsibleRoleIT {
         return Guide.read("docs/start/ansible.md")
                 .with("quorate_VERSION_amd64.deb", Artifacts.debianPackage())
                 .with("# s3", "s3")
-                .with("https://minio.example.com:9000", s3.endpoint())
+                .with("https://minio.example.com:9000", store)
                 .with("192.0.2.1", hosts.bridgeAddress());
     }
 
@@ -229,7 +270,8 @@ class AnsibleRoleIT {
         String encodedKit =
                 Base64.getEncoder()
                         .encodeToString("# Quorate recovery".getBytes(StandardCharsets.UTF_8));
-        assertThat(run.out() + run.err()).doesNotContain(SECRET, "AGE-SECRET-KEY", encodedKit);
+        assertThat(run.out() + run.err())
+                .doesNotContain(SECRET, AzuriteServer.KEY, "AGE-SECRET-KEY", encodedKit);
         return run;
     }
 

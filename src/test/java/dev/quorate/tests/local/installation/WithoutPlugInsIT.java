@@ -24,11 +24,16 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Runs a jar that lacks `backup/s3` and `restore/statefulset`. That the main code compiles without
-/// them follows from the modules' dependencies.
+/// Runs a jar that lacks `backup/s3`, `backup/azure` and `restore/statefulset`. That the main code
+/// compiles without them follows from the modules' dependencies.
 class WithoutPlugInsIT {
     private static final List<String> PACKAGES =
-            List.of("dev.quorate.backup.store.s3", "dev.quorate.statefulset", "software.amazon");
+            List.of(
+                    "dev.quorate.backup.store.s3",
+                    "dev.quorate.statefulset",
+                    "software.amazon",
+                    "dev.quorate.backup.store.azure",
+                    "com.azure");
 
     @TempDir private static Path installation;
 
@@ -85,6 +90,12 @@ class WithoutPlugInsIT {
     void refusesAnS3Store() throws Exception {
         run("backup list --store s3://backups/etcd")
                 .expectRefusal(6, "s3://backups/etcd", "does not include that kind of store");
+    }
+
+    @Test
+    void refusesAnAzureStore() throws Exception {
+        run("backup list --store azure://acme/backups")
+                .expectRefusal(6, "azure://acme/backups", "does not include that kind of store");
     }
 
     @Test

@@ -137,7 +137,7 @@ class S3AccessIT {
         var process =
                 StoreProcess.start(
                         new S3Address("backups", "access", options),
-                        Optional.empty(),
+                        StoreSettings.DEFAULT,
                         List.of(
                                 "-Daws.disableEc2Metadata=true",
                                 "-Daws.sharedCredentialsFile=" + directory.resolve("none"),

@@ -19,6 +19,7 @@ import dev.quorate.backup.store.PutCondition;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.spec.value.StoreAddressParser;
 
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -212,8 +213,8 @@ record RepositoryOwnership(
                 Remedy.changeSpec(layout.cluster(), "set backup.store to another location")
                         .then(
                                 Remedy.check(
-                                        "or, for a single command, pass --store file:///DIR or"
-                                                + " --store s3://BUCKET/PREFIX")));
+                                        "or, for a single command, pass --store file:///DIR, "
+                                                + StoreAddressParser.remoteForms())));
     }
 
     private OperatorException unusable(IOException damaged) {

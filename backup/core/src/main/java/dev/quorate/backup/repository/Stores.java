@@ -104,9 +104,8 @@ public final class Stores {
         return provider(address).prerequisites(address);
     }
 
-    /// Returns whether any kind of store takes credentials or settings from an environment
-    /// variable.
-    public static boolean readsVariable(String name) {
-        return PlugIns.PROVIDERS.stream().anyMatch(provider -> provider.readsVariable(name));
+    /// Returns the providers of the remote stores that this build includes.
+    public static List<StoreProvider> plugIns() {
+        return PlugIns.PROVIDERS;
     }
 }

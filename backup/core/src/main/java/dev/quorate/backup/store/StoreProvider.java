@@ -4,6 +4,8 @@ import dev.quorate.Remedy;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 
 /// Supplies one kind of backup store, like a backend factory in restic. `Stores` finds it, and
 /// passes it only addresses of its [#addressType].
@@ -38,6 +40,22 @@ public interface StoreProvider {
 
     /// Returns whether an environment variable has credentials or settings for this kind of store.
     boolean readsVariable(String name);
+
+    /// Returns the saved variables that new ones make obsolete, because they would take precedence
+    /// or belong to the old credentials.
+    default Set<String> replacedVariables(Map<String, String> saved, Map<String, String> added) {
+        return Set.of();
+    }
+
+    /// Returns whether a variable has credentials that expire.
+    default boolean expires(String variable, String value) {
+        return false;
+    }
+
+    /// Returns the provider's name for the feature that prevents deletions.
+    default String lockName() {
+        return "Object Lock";
+    }
 
     /// Returns the settings to try after a denied write, in order to explain the denial.
     List<WriteVariant> writeVariants(StoreAddress address);

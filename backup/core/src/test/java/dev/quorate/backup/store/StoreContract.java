@@ -278,7 +278,7 @@ public interface StoreContract {
         var writer =
                 StoreProcess.start(
                         address(),
-                        settings().keys(),
+                        settings(),
                         List.of(),
                         List.of("hang", "prod/data.zst", String.valueOf(20 << 20)));
         try (var output = writer.inputReader()) {
@@ -305,7 +305,7 @@ public interface StoreContract {
         var writer =
                 StoreProcess.start(
                         address(),
-                        settings().keys(),
+                        settings(),
                         List.of(heap),
                         List.of("put", "prod/data.zst", String.valueOf(bytes)));
 

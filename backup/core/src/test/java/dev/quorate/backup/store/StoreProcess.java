@@ -2,8 +2,6 @@ package dev.quorate.backup.store;
 
 import dev.quorate.OperatorException;
 import dev.quorate.backup.repository.Stores;
-import dev.quorate.manager.spec.value.S3Address;
-import dev.quorate.manager.spec.value.S3Options;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.BufferedReader;
@@ -11,7 +9,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Uses a store from a separate process, which a test can kill or give a small heap.
 public final class StoreProcess {
@@ -19,11 +20,11 @@ public final class StoreProcess {
 
     private StoreProcess() {}
 
-    /// Starts the process with an empty environment. Without keys, it searches the default
-    /// credential sources.
+    /// Starts the process with an empty environment. It gets only the keys and the saved variables
+    /// of the settings. Without those, it searches the default credential sources.
     public static Process start(
             StoreAddress address,
-            Optional<S3Keys> keys,
+            StoreSettings settings,
             List<String> jvmArguments,
             List<String> arguments)
             throws IOException {
@@ -31,19 +32,18 @@ public final class StoreProcess {
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(jvmArguments);
         command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-        command.addAll(List.of(StoreProcess.class.getName(), address.toString()));
-        command.addAll(
-                address instanceof S3Address s3
-                        ? List.of(
-                                s3.options().endpoint().orElseThrow().toString(),
-                                String.valueOf(s3.options().pathStyle()))
-                        : List.of("", "false"));
+        command.add(StoreProcess.class.getName());
         command.addAll(arguments);
+        address.settings().forEach((name, value) -> command.add(name + "=" + value));
         var process = new ProcessBuilder(command).redirectErrorStream(true);
         process.environment().clear();
-        keys.ifPresent(pair ->
-                process.environment()
-                        .put(KEYS_OF_THE_STORE, pair.accessKeyId() + " " + pair.secretAccessKey()));
+        settings.saved().ifPresent(saved -> process.environment().putAll(saved.values()));
+        settings.keys()
+                .ifPresent(pair ->
+                        process.environment()
+                                .put(
+                                        KEYS_OF_THE_STORE,
+                                        pair.accessKeyId() + " " + pair.secretAccessKey()));
         return process.start();
     }
 
@@ -57,12 +57,12 @@ public final class StoreProcess {
         return Optional.empty();
     }
 
-    /// Arguments: address, endpoint, path style, then `put KEY BYTES` or `hang KEY BYTES`.
+    /// Arguments: `put KEY BYTES` or `hang KEY BYTES`, then the address's settings as `NAME=VALUE`.
     public static void main(String[] arguments) throws Exception {
         try (var store = open(arguments)) {
-            var key = new ObjectKey(arguments[4]);
-            var bytes = Long.parseLong(arguments[5]);
-            var source = arguments[3].equals("hang") ? hanging(bytes) : Sample.stream(1, bytes);
+            var key = new ObjectKey(arguments[1]);
+            var bytes = Long.parseLong(arguments[2]);
+            var source = arguments[0].equals("hang") ? hanging(bytes) : Sample.stream(1, bytes);
             System.out.println("RESULT " + store.put(key, source, PutCondition.IF_ABSENT));
         } catch (OperatorException e) {
             System.out.println("REFUSED " + e.code() + " " + e.problem());
@@ -70,20 +70,18 @@ public final class StoreProcess {
     }
 
     private static BackupStore open(String[] arguments) {
-        var endpoint = Optional.of(arguments[1]).filter(text -> !text.isEmpty());
-        var options =
-                S3Options.parse(
-                        endpoint,
-                        Optional.empty(),
-                        Boolean.parseBoolean(arguments[2]),
-                        Optional.empty());
+        Map<String, String> address =
+                Stream.of(arguments)
+                        .skip(3)
+                        .map(setting -> setting.split("=", 2))
+                        .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
         var settings =
                 Optional.ofNullable(System.getenv(KEYS_OF_THE_STORE))
                         .map(pair -> pair.split(" ", 2))
                         .map(pair -> new S3Keys(pair[0], pair[1]))
                         .map(StoreSettings.DEFAULT::withKeys)
                         .orElse(StoreSettings.DEFAULT);
-        return Stores.open(options.address(arguments[0]), settings);
+        return Stores.open(StoreAddress.fromSettings(address), settings);
     }
 
     private static ObjectSource hanging(long bytes) {

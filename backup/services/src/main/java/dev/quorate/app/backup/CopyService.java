@@ -15,6 +15,7 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.spec.value.StoreAddressParser;
 
 import java.io.IOException;
 import java.time.InstantSource;
@@ -57,7 +58,7 @@ public final class CopyService {
                         .map(word ->
                                 switch (word) {
                                     case "--store" -> "--to";
-                                    default -> word.replaceFirst("^--s3-", "--to-s3-");
+                                    default -> word.replaceFirst("^--", "--to-");
                                 });
         return Subcommand.BACKUP_COPY
                 .on(cluster)
@@ -184,7 +185,8 @@ public final class CopyService {
                 problem,
                 "Nothing was copied.",
                 Remedy.check(
-                        "name another store with --to file:///DIR or --to s3://BUCKET/PREFIX"));
+                        "name another store with --to file:///DIR, "
+                                + StoreAddressParser.remoteForms()));
     }
 
     /// Returns whether two addresses name the same store, once both are completed. A spec from an

@@ -11,6 +11,7 @@ import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.spec.value.StoreAddressParser;
 import dev.quorate.manager.state.directory.ManagerState;
 
 import org.jspecify.annotations.Nullable;
@@ -130,8 +131,8 @@ public final class Repositories {
                     first.then(
                             Remedy.check(
                                     "if the cluster exists only in a backup store, add"
-                                            + " --recovery-kit FILE, or --store"
-                                            + " s3://BUCKET/PREFIX"));
+                                            + " --recovery-kit FILE, or --store "
+                                            + StoreAddressParser.remoteForms()));
         } else if (managerState.clusters().isEmpty()) {
             remedy =
                     Subcommand.BACKUP_LIST

@@ -20,7 +20,6 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /// Relates a recovery kit to this machine and its state.
@@ -146,9 +145,7 @@ public final class KitReader {
             DurableFiles.replace(copy, pem);
             DurableFiles.giveToOwner(copy);
         }
-        Map<String, String> settings = kit.store().settings();
-        settings.put("s3-ca", copy.toString());
-        return Stores.complete(StoreAddress.fromSettings(settings));
+        return Stores.complete(kit.store().withCaFile(Optional.of(copy)));
     }
 
     private static boolean hasContent(Path file, byte[] content) throws IOException {

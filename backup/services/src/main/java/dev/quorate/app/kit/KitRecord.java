@@ -15,7 +15,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
-import java.util.Map;
 import java.util.Optional;
 
 /// The public facts of the last recovery kit that was written for a cluster. It has neither the
@@ -46,13 +45,7 @@ public record KitRecord(
 
     /// Leaves out the path of the CA file and the profile, which differ between machines.
     private static String access(StoreAddress store, String ca) {
-        Map<String, String> settings = store.settings();
-        String text =
-                "%s %s %s"
-                        .formatted(
-                                settings.get("s3-region"),
-                                settings.get("s3-path-style"),
-                                ca.strip());
+        String text = store.accessSettings() + " " + ca.strip();
         return HexFormat.of()
                 .formatHex(Sha256.newDigest().digest(text.getBytes(StandardCharsets.UTF_8)));
     }

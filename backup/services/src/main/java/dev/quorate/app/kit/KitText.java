@@ -13,7 +13,6 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /// Composes the file of a kit: instructions for an operator who has nothing else, and then the
@@ -94,9 +93,7 @@ final class KitText {
             return "The store: the directory " + store.directory().get();
         }
         // The kit has the CA.
-        Map<String, String> settings = store.settings();
-        settings.remove("s3-ca");
-        List<String> needed = Stores.prerequisites(StoreAddress.fromSettings(settings));
+        List<String> needed = Stores.prerequisites(store.withCaFile(Optional.empty()));
         return "Access to the store %s: %s".formatted(store, String.join(", ", needed));
     }
 

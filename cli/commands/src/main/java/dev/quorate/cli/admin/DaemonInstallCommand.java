@@ -26,9 +26,9 @@ import java.util.Optional;
         description = {
             "Install and start the daemon as a systemd service",
             "Writes /etc/systemd/system/quorate.service, which runs as the owner of the state"
-                + " directory. If a cluster uses S3, also copies the AWS_* and proxy variables to"
-                + " /etc/quorate/store.env (mode 0600). Succeeds only when the running daemon has"
-                + " reached each cluster and its backup store.",
+                + " directory. For a remote store, also copies its AWS_* or AZURE_* and the proxy"
+                + " variables to /etc/quorate/store.env (mode 0600). Succeeds only when the running"
+                + " daemon has reached each cluster and its backup store.",
             "Needs root. Options are saved in daemon.yaml in the state directory. Run it again to"
                 + " change options or the credentials; other options stay, and local members keep"
                 + " running. --dry-run prints the changes and the unit.",
@@ -45,7 +45,9 @@ import java.util.Optional;
 public final class DaemonInstallCommand extends BaseCommand {
     @Mixin private ServerOptions server;
 
-    @Option(names = "--no-credentials", description = "Do not copy the AWS_* and proxy variables.")
+    @Option(
+            names = "--no-credentials",
+            description = "Do not copy the variables of the stores and the proxy.")
     private boolean noCredentials;
 
     @Mixin private ChangeOptions options;
@@ -134,9 +136,8 @@ public final class DaemonInstallCommand extends BaseCommand {
                     "Identity     %s (mode 0600): opens the backups, but not the escrow"
                             .formatted(services().daemonIdentities().fileFor(givenKit().get())));
         }
-        if (plan.variables().contains("AWS_SESSION_TOKEN")) {
-            terminal.warning(
-                    "AWS_SESSION_TOKEN is temporary, and backups will fail when it" + " expires");
+        for (String variable : services().daemonInstaller().temporaryVariables(plan)) {
+            terminal.warning(variable + " is temporary, and backups will fail when it expires");
         }
     }
 

@@ -7,8 +7,8 @@ import dev.quorate.backup.repository.Stores;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
-import dev.quorate.manager.spec.value.S3Options;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.spec.value.StoreAddressParser;
 
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +17,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
+import java.util.LinkedHashMap;
 import java.util.Optional;
 
 /// Copies a repository to another store.
@@ -37,8 +38,7 @@ public final class BackupCopyCommand extends RepositoryCommand {
             names = "--to",
             paramLabel = "ADDRESS",
             description =
-                    "Target: a directory or s3://BUCKET/PREFIX (default: the secondary store in the"
-                            + " spec).",
+                    "Target, in the form of --store (default: the secondary store in the spec).",
             converter = StoreOptions.PlainPath.class)
     private @Nullable String to;
 
@@ -72,6 +72,12 @@ public final class BackupCopyCommand extends RepositoryCommand {
             description = "Storage class for --to.")
     private @Nullable String storageClass;
 
+    @Option(
+            names = "--to-azure-endpoint",
+            paramLabel = "URL",
+            description = "Experimental. Blob service for --to.")
+    private @Nullable String azureEndpoint;
+
     @Mixin YesOption yes;
 
     @Override
@@ -97,21 +103,29 @@ public final class BackupCopyCommand extends RepositoryCommand {
     }
 
     private Optional<StoreAddress> target() {
-        var options =
-                S3Options.parse(
-                                Optional.ofNullable(endpoint),
-                                Optional.ofNullable(region),
-                                pathStyle,
-                                Optional.ofNullable(ca))
-                        .with(
-                                Optional.ofNullable(profile),
-                                Optional.ofNullable(kmsKeyId),
-                                Optional.ofNullable(storageClass))
-                        .withSse(Optional.ofNullable(sse));
-        if (!options.equals(S3Options.NONE) && (to == null || !S3Options.applyTo(to))) {
-            throw usageError("--to-s3-* options require --to s3://BUCKET/PREFIX");
+        var settings = new LinkedHashMap<String, String>();
+        StoreOptions.add(settings, "s3-endpoint", endpoint);
+        StoreOptions.add(settings, "s3-region", region);
+        StoreOptions.add(settings, "s3-path-style", pathStyle ? "true" : null);
+        StoreOptions.add(settings, "s3-ca", ca);
+        StoreOptions.add(settings, "s3-profile", profile);
+        StoreOptions.add(settings, "s3-sse", sse);
+        StoreOptions.add(settings, "s3-kms-key-id", kmsKeyId);
+        StoreOptions.add(settings, "s3-storage-class", storageClass);
+        StoreOptions.add(settings, "azure-endpoint", azureEndpoint);
+        if (!settings.isEmpty()) {
+            String kind = StoreOptions.kindOf(settings);
+            if (to == null || !to.startsWith(kind + ":")) {
+                throw usageError(
+                        "--to-%s-* options require --to %s"
+                                .formatted(kind, StoreAddressParser.form(kind)));
+            }
         }
-        return Optional.ofNullable(to).map(text -> Stores.complete(options.address(text)));
+        if (to == null) {
+            return Optional.empty();
+        }
+        settings.put("store", to);
+        return Optional.of(Stores.complete(StoreAddress.fromSettings(settings)));
     }
 
     private void print(CopyService.Copied copied) {

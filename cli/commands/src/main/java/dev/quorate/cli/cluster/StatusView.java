@@ -23,6 +23,7 @@ import dev.quorate.restore.drill.RestoreReadiness;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
@@ -128,8 +129,11 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
     private void addProtection(StatusScreen screen) {
         BackupStatus recovery = status.protection();
         screen.add(Rank.NOTE, "Backups", backups(status.backup(), recovery));
-        if (StoreAddressParser.isRemote(status.backup().store())) {
-            screen.add(Rank.BACKGROUND, "Bucket", status.backup().protection());
+        Optional<String> unit = StoreAddressParser.unitOf(status.backup().store());
+        if (unit.isPresent()) {
+            String label =
+                    unit.get().substring(0, 1).toUpperCase(Locale.ROOT) + unit.get().substring(1);
+            screen.add(Rank.BACKGROUND, label, status.backup().protection());
         }
         recovery.secondary()
                 .ifPresent(copy ->

@@ -22,6 +22,7 @@ import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.jspecify.annotations.Nullable;
@@ -41,7 +42,6 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 
@@ -129,7 +129,7 @@ public final class DemoCommand extends BaseCommand {
                     // The cluster has no backups yet that would stay behind.
                     cluster.write(
                             cluster.spec().withStore(address.get()),
-                            new SettingsConfirmation(Set.of("backup.store", "backup.s3.endpoint")));
+                            new SettingsConfirmation(SpecDiff.STORE_FIELDS));
                 }
                 if (ui) {
                     showDashboard(shell, cluster);

@@ -8,6 +8,7 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.spec.value.StoreAddressParser;
 
 import java.io.IOException;
 
@@ -25,8 +26,8 @@ record DemoStore(StoreAddress address) {
                 throw ErrorCode.ALREADY_EXISTS.error(
                         "%s/%s is not empty".formatted(address, cluster),
                         Remedy.check(
-                                "choose an empty location with --store file:///DIR or --store"
-                                        + " s3://BUCKET/PREFIX"));
+                                "choose an empty location with --store file:///DIR, "
+                                        + StoreAddressParser.remoteForms()));
             }
         }
     }

@@ -3,7 +3,6 @@ package dev.quorate.cli.option;
 import dev.quorate.app.TimePoint;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.backup.repository.Stores;
-import dev.quorate.manager.spec.value.S3Options;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;
@@ -22,11 +21,15 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// The options that select a backup store other than the one in the spec.
 public final class StoreOptions {
+    private static final String PATH_STYLE = "s3-path-style";
+
     /// A command that can look up the store in a cluster's spec.
     public interface Configured {
         /// @param cluster null for the only cluster
@@ -49,8 +52,9 @@ public final class StoreOptions {
             names = "--store",
             paramLabel = "ADDRESS",
             description =
-                    "Backup store: a directory or s3://BUCKET/PREFIX. Default: the store in the"
-                            + " spec, or the one in the state directory.",
+                    "Backup store: a directory, s3://BUCKET/PREFIX or"
+                        + " azure://ACCOUNT/CONTAINER/PREFIX (experimental). Default: the store in"
+                        + " the spec, or the one in the state directory.",
             converter = PlainPath.class)
     @Nullable String store;
 
@@ -97,6 +101,14 @@ public final class StoreOptions {
             paramLabel = "CLASS",
             description = "S3 storage class of new objects.")
     @Nullable String storageClass;
+
+    @Option(
+            names = "--azure-endpoint",
+            paramLabel = "URL",
+            description =
+                    "Experimental. URL of the account's Blob service for --store, outside Azure's"
+                            + " public cloud.")
+    @Nullable String azureEndpoint;
 
     private Optional<Instant> time = Optional.empty();
     private Optional<StoreAddress> ofKit = Optional.empty();
@@ -178,24 +190,20 @@ public final class StoreOptions {
     }
 
     private Optional<StoreAddress> given(CommandLine commandLine) {
-        if (store == null) {
-            if (location().stream().anyMatch(argument -> argument.startsWith("--s3-"))) {
-                throw new ParameterException(commandLine, "--s3-* options require --store");
-            }
-            return Optional.empty();
+        Map<String, String> settings = settings();
+        if (store != null) {
+            return Optional.of(StoreAddress.fromSettings(settings));
         }
-        return Optional.of(
-                S3Options.parse(
-                                Optional.ofNullable(endpoint),
-                                Optional.ofNullable(region),
-                                pathStyle,
-                                Optional.ofNullable(ca))
-                        .with(
-                                Optional.ofNullable(profile),
-                                Optional.ofNullable(kmsKeyId),
-                                Optional.ofNullable(storageClass))
-                        .withSse(Optional.ofNullable(sse))
-                        .address(store));
+        if (!settings.isEmpty()) {
+            throw new ParameterException(
+                    commandLine, "--%s-* options require --store".formatted(kindOf(settings)));
+        }
+        return Optional.empty();
+    }
+
+    /// Returns the kind of store, such as `s3`, that the first of these options is for.
+    public static String kindOf(Map<String, String> settings) {
+        return settings.keySet().iterator().next().split("-", 2)[0];
     }
 
     /// Returns the given options as command-line arguments.
@@ -213,24 +221,36 @@ public final class StoreOptions {
     /// Returns the given options except `--store-time`.
     public List<String> location() {
         var arguments = new ArrayList<String>();
-        add(arguments, "--store", store);
-        add(arguments, "--s3-endpoint", endpoint);
-        add(arguments, "--s3-region", region);
-        if (pathStyle) {
-            arguments.add("--s3-path-style");
-        }
-        add(arguments, "--s3-ca", ca);
-        add(arguments, "--s3-profile", profile);
-        add(arguments, "--s3-sse", sse);
-        add(arguments, "--s3-kms-key-id", kmsKeyId);
-        add(arguments, "--s3-storage-class", storageClass);
+        settings()
+                .forEach((name, value) -> {
+                    arguments.add("--" + name);
+                    if (!name.equals(PATH_STYLE)) {
+                        arguments.add(value);
+                    }
+                });
         return arguments;
     }
 
-    private static void add(List<String> arguments, String name, @Nullable String value) {
+    /// Returns the given options in the form of [StoreAddress#settings].
+    private Map<String, String> settings() {
+        var settings = new LinkedHashMap<String, String>();
+        add(settings, "store", store);
+        add(settings, "s3-endpoint", endpoint);
+        add(settings, "s3-region", region);
+        add(settings, PATH_STYLE, pathStyle ? "true" : null);
+        add(settings, "s3-ca", ca);
+        add(settings, "s3-profile", profile);
+        add(settings, "s3-sse", sse);
+        add(settings, "s3-kms-key-id", kmsKeyId);
+        add(settings, "s3-storage-class", storageClass);
+        add(settings, "azure-endpoint", azureEndpoint);
+        return settings;
+    }
+
+    /// Adds a setting if its option was given.
+    public static void add(Map<String, String> settings, String name, @Nullable String value) {
         if (value != null) {
-            arguments.add(name);
-            arguments.add(value);
+            settings.put(name, value);
         }
     }
 }

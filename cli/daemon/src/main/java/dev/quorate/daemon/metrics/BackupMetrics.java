@@ -28,8 +28,8 @@ record BackupMetrics(ClusterSample sample, Series series) {
                 stored.store().map(StoreProbeResult::reachable));
         series.gauge(
                 "quorate_store_clock_skew_seconds",
-                "Offset of the local clock from the S3 server's clock, positive if ahead; 0 within"
-                        + " one second",
+                "Offset of the local clock from the backup store's clock, positive if ahead; 0"
+                        + " within one second",
                 stored.store().flatMap(StoreProbeResult::clockAhead));
         var scheduled =
                 stored.schedules().stream()

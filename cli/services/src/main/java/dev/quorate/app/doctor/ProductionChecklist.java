@@ -15,6 +15,7 @@ import dev.quorate.app.notify.Alerting;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.status.model.DaemonRecipients;
 import dev.quorate.backup.log.LatestDrill;
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.schedule.ScheduleRecords;
@@ -27,6 +28,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.spec.value.StoreAddressParser;
 import dev.quorate.manager.state.ClusterRecord;
 
 import java.io.IOException;
@@ -97,7 +99,7 @@ final class ProductionChecklist {
         }
         return item.note(
                 primary + " may be lost with this machine",
-                changeSpec("set spec.backup.store: s3://BUCKET"));
+                changeSpec("set spec.backup.store: " + StoreAddressParser.remoteForms()));
     }
 
     private static boolean survivesThisMachine(StoreAddress address) {
@@ -122,7 +124,7 @@ final class ProductionChecklist {
             return Optional.empty();
         }
         CheckResult found = StoreCheck.check(stores, address, address.inBucket().get());
-        var item = new Item("Object Lock", found.limit());
+        var item = new Item(Stores.provider(address).lockName(), found.limit());
         return Optional.of(
                 found.verdict() == CheckStatus.OK
                         ? item.ok(found.value())

@@ -11,6 +11,7 @@ import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.spec.value.StoreAddressParser;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -48,7 +49,8 @@ final class StoreCheck {
     }
 
     static CheckResult check(StoreOpener stores, StoreAddress address, StoreAddress.Bucket bucket) {
-        var name = "bucket " + bucket.name();
+        var name =
+                StoreAddressParser.unitOf(address.toString()).orElseThrow() + " " + bucket.name();
         try (var store = stores.open(address, SETTINGS)) {
             var found = store.protection();
             if (found.level() == StoreProtection.Level.LOCKED) {

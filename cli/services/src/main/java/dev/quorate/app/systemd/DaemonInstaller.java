@@ -22,7 +22,9 @@ import dev.quorate.app.notify.DaemonOptions;
 import dev.quorate.app.status.ServiceStatus;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.backup.store.StoreProvider;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.release.ExternalCommand;
 import dev.quorate.manager.release.Machine;
@@ -43,6 +45,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /// Writes, enables and starts the daemon's systemd unit, and checks that the daemon works there.
 public final class DaemonInstaller {
@@ -138,33 +141,24 @@ public final class DaemonInstaller {
         }
 
         var names = new ArrayList<String>();
-        var usesRemoteStore = false;
+        var remoteStores = new ArrayList<StoreAddress>();
         for (var name : clusters.managerState().clusters()) {
             try (var cluster = clusters.open(name)) {
                 if (cluster.record().state() != State.DESTROYED) {
                     names.add(name);
-                    usesRemoteStore |=
-                            cluster.backupStore().isRemote()
-                                    || cluster.spec()
-                                            .backup()
-                                            .secondary()
-                                            .filter(StoreAddress::isRemote)
-                                            .isPresent();
+                    remoteStores.addAll(remoteStoresOf(cluster));
                 }
             }
         }
+        SortedMap<String, String> variables =
+                copyCredentials ? storeVariables(providersOf(remoteStores)) : new TreeMap<>();
         return new Plan(
                 UnitFiles.UNIT,
                 user,
                 root,
                 names,
                 UnitFiles.CREDENTIALS,
-                // Another machine may add a cluster to a shared state at any time.
-                copyCredentials
-                                && (usesRemoteStore
-                                        || clusters.managerState().stateStore().shared())
-                        ? List.copyOf(storeVariables().keySet())
-                        : List.of(),
+                List.copyOf(variables.keySet()),
                 unit,
                 options.lines(),
                 changes,
@@ -183,16 +177,53 @@ public final class DaemonInstaller {
         return lines;
     }
 
-    private SortedMap<String, String> storeVariables() {
-        var variables = new TreeMap<>(machine.environment());
-        // An empty proxy variable is copied too, because it turns the proxy off.
-        variables
-                .entrySet()
-                .removeIf(each ->
-                        !each.getKey().matches("(?i)(https?|no)_proxy")
-                                && (!Stores.readsVariable(each.getKey())
-                                        || each.getValue().isEmpty()));
+    private static List<StoreAddress> remoteStoresOf(Cluster cluster) throws IOException {
+        return Stream.concat(
+                        Stream.of(cluster.backupStore()),
+                        cluster.spec().backup().secondary().stream())
+                .filter(StoreAddress::isRemote)
+                .toList();
+    }
+
+    private List<StoreProvider> providersOf(List<StoreAddress> remoteStores) throws IOException {
+        // Another machine may add a cluster to a shared state at any time.
+        if (clusters.managerState().stateStore().shared()) {
+            return Stores.plugIns();
+        }
+        return remoteStores.stream().map(Stores::provider).distinct().toList();
+    }
+
+    /// Returns the variables that these kinds of store read, including those for a proxy.
+    private SortedMap<String, String> storeVariables(List<StoreProvider> providers) {
+        var variables = new TreeMap<String, String>();
+        for (StoreProvider provider : providers) {
+            machine.environment()
+                    .forEach((name, value) -> {
+                        // An empty proxy variable is copied too, because it turns the proxy off.
+                        if (name.matches("(?i)(https?|no)_proxy")
+                                || (provider.readsVariable(name) && !value.isEmpty())) {
+                            variables.put(name, value);
+                        }
+                    });
+        }
         return variables;
+    }
+
+    private SortedMap<String, String> valuesOf(Plan plan) {
+        var values = new TreeMap<>(machine.environment());
+        values.keySet().retainAll(plan.variables());
+        return values;
+    }
+
+    /// Returns the variables of a plan whose credentials expire.
+    public List<String> temporaryVariables(Plan plan) {
+        return valuesOf(plan).entrySet().stream()
+                .filter(each ->
+                        Stores.plugIns().stream()
+                                .anyMatch(provider ->
+                                        provider.expires(each.getKey(), each.getValue())))
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     /// Warns of each cluster whose hosts accept no SSH key without this session's agent, because
@@ -263,12 +294,20 @@ public final class DaemonInstaller {
                                             .with(plan.unitFile())
                                             .comment("remove that daemon")));
         }
-        // A wrong key must not replace one that works.
-        if (plan.variables().contains("AWS_SECRET_ACCESS_KEY")
-                && Files.exists(plan.credentialsFile())) {
-            for (var name : plan.clusters()) {
-                try (var cluster = clusters.open(name);
-                        var store = ClusterStore.open(stores, cluster)) {
+        if (Files.exists(plan.credentialsFile())) {
+            tryNewCredentials(plan);
+        }
+    }
+
+    /// Keeps wrong credentials from replacing those that work.
+    private void tryNewCredentials(Plan plan) throws IOException {
+        for (String name : plan.clusters()) {
+            try (Cluster cluster = clusters.open(name)) {
+                if (plan.variables().stream()
+                        .noneMatch(Stores.provider(cluster.backupStore())::readsVariable)) {
+                    continue;
+                }
+                try (var store = ClusterStore.open(stores, cluster)) {
                     var _ = store.repository().namedSigner();
                 }
             }
@@ -289,7 +328,7 @@ public final class DaemonInstaller {
             var text =
                     UnitFiles.credentials(
                             Files.exists(file) ? Files.readAllLines(file) : List.of(),
-                            storeVariables());
+                            valuesOf(plan));
             Files.createDirectories(file.resolveSibling(""));
             DurableFiles.replace(file, text.getBytes(UTF_8));
         }

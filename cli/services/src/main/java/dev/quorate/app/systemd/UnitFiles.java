@@ -3,9 +3,12 @@ package dev.quorate.app.systemd;
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.StoreProvider;
 import dev.quorate.manager.release.Machine;
 
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -114,17 +117,20 @@ final class UnitFiles {
     }
 
     /// Adds variables to the lines of a credentials file, in a form that systemd and a shell both
-    /// read. A new access key also removes the previous key's session token, and `HTTPS_PROXY` also
-    /// replaces `https_proxy`, which would take precedence.
+    /// read. This removes the variables that the new credentials replace, such as the old key's
+    /// session token. `HTTPS_PROXY` also replaces `https_proxy`, which would take precedence.
     static String credentials(List<String> existing, Map<String, String> variables) {
         variables.forEach((name, value) -> requireOneLine(value, name));
-        var newKey = variables.containsKey("AWS_ACCESS_KEY_ID");
+        var replaced = new HashSet<String>();
+        for (StoreProvider provider : Stores.plugIns()) {
+            replaced.addAll(provider.replacedVariables(variables(existing), variables));
+        }
         var kept =
                 existing.stream()
                         .filter(line ->
                                 variables.keySet().stream()
                                         .noneMatch(line.split("=", 2)[0]::equalsIgnoreCase))
-                        .filter(line -> !(newKey && line.startsWith("AWS_SESSION_TOKEN=")));
+                        .filter(line -> !replaced.contains(line.split("=", 2)[0]));
         var added =
                 variables.entrySet().stream()
                         .map(each ->

@@ -9,6 +9,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.SignatureStatus;
+import dev.quorate.manager.spec.value.StoreAddressParser;
 
 import java.util.Comparator;
 import java.util.Optional;
@@ -34,8 +35,8 @@ record BackupFilter(RestorableCatalog catalog) {
                             "no backups of cluster %s found in the backup store"
                                     .formatted(catalog.backups().cluster()),
                             Remedy.check(
-                                    "specify another backup store with --store file:///DIR or"
-                                            + " --store s3://BUCKET/PREFIX"))
+                                    "specify another backup store with --store file:///DIR, "
+                                            + StoreAddressParser.remoteForms()))
                     .as(Failure.TARGET_UNREACHABLE);
         }
         if (newest(catalog::usable).isEmpty()) {

@@ -150,7 +150,7 @@ final class DirectoryFailures {
                         .comment("shows i if it is immutable")
                         .or(
                                 Remedy.check(
-                                        "choose a directory on another file system, or an s3://"
+                                        "choose a directory on another file system, or a remote"
                                                 + " store, if that is impossible")),
                 cause);
     }

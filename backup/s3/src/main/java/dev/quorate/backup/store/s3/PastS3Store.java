@@ -15,6 +15,7 @@ import dev.quorate.backup.store.StoreCapabilities;
 import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.StoredObject;
+import dev.quorate.backup.store.remote.SortedListing;
 import dev.quorate.manager.spec.value.S3Address;
 
 import org.jspecify.annotations.Nullable;

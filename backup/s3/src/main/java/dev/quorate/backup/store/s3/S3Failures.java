@@ -6,6 +6,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
+import dev.quorate.backup.store.remote.ServerClock;
 import dev.quorate.manager.spec.value.S3Address;
 
 import org.apache.hc.client5.http.ConnectTimeoutException;
@@ -22,9 +23,6 @@ import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeParseException;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -334,7 +332,7 @@ final class S3Failures {
     private OperatorException skewed(AwsServiceException e) {
         var offset =
                 header(e, "Date")
-                        .flatMap(S3Failures::httpDate)
+                        .flatMap(ServerClock::parse)
                         .map(theirs -> Duration.between(theirs, clock.instant()));
         var howMuch =
                 offset.map(difference ->
@@ -558,14 +556,6 @@ final class S3Failures {
         return details == null || details.sdkHttpResponse() == null
                 ? Optional.empty()
                 : details.sdkHttpResponse().firstMatchingHeader(name);
-    }
-
-    static Optional<Instant> httpDate(String text) {
-        try {
-            return Optional.of(Instant.from(DateTimeFormatter.RFC_1123_DATE_TIME.parse(text)));
-        } catch (DateTimeParseException _) {
-            return Optional.empty();
-        }
     }
 
     private static String statusLine(AwsServiceException e) {

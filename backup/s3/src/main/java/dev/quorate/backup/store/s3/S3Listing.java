@@ -2,6 +2,7 @@ package dev.quorate.backup.store.s3;
 
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoredObject;
+import dev.quorate.backup.store.remote.SortedListing;
 
 import org.jspecify.annotations.Nullable;
 

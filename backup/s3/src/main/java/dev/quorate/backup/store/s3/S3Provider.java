@@ -11,10 +11,14 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /// Supplies the stores in S3-compatible buckets.
 public final class S3Provider implements StoreProvider {
+    private static final String SESSION_TOKEN = "AWS_SESSION_TOKEN";
+
     @Override
     public Class<? extends StoreAddress> addressType() {
         return S3Address.class;
@@ -79,6 +83,16 @@ public final class S3Provider implements StoreProvider {
     @Override
     public boolean readsVariable(String name) {
         return name.matches("AWS_\\w+");
+    }
+
+    @Override
+    public Set<String> replacedVariables(Map<String, String> saved, Map<String, String> added) {
+        return added.containsKey("AWS_ACCESS_KEY_ID") ? Set.of(SESSION_TOKEN) : Set.of();
+    }
+
+    @Override
+    public boolean expires(String variable, String value) {
+        return variable.equals(SESSION_TOKEN);
     }
 
     /// Returns the address with each encryption header. A denial does not say that a policy demands

@@ -2,9 +2,7 @@ package dev.quorate.backup.store.s3;
 
 import dev.quorate.Backoff;
 import dev.quorate.Deadline;
-import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.Remedy;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.DatedBytes;
 import dev.quorate.backup.store.KeyPrefix;
@@ -12,13 +10,12 @@ import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.PutResult;
-import dev.quorate.backup.store.PutResult.AlreadyExists;
-import dev.quorate.backup.store.PutResult.Stored;
 import dev.quorate.backup.store.StoreCapabilities;
 import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.StoredObject;
-import dev.quorate.io.ContentDigest;
+import dev.quorate.backup.store.remote.ServerClock;
+import dev.quorate.backup.store.remote.WriteCheck;
 import dev.quorate.io.DigestingOutput;
 import dev.quorate.manager.spec.value.S3Address;
 
@@ -34,9 +31,6 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /// A backup store in an S3-compatible bucket.
-///
-/// The client retries a call whose response was lost, so a 412 can result from its own successful
-/// attempt. The existing object is therefore read back and compared before a conflict is reported.
 public final class S3Store implements BackupStore {
     private static final int CONFLICT_ATTEMPTS_MAX = 5;
     private static final Duration CONFLICT_PAUSE = Duration.ofMillis(50);
@@ -62,50 +56,47 @@ public final class S3Store implements BackupStore {
             throws IOException, InterruptedException {
         checkAccess();
         try (var upload = new S3Upload(bucket, key.text(), settings, stale)) {
-            var out = new DigestingOutput(upload);
+            var out = new DigestingOutput(upload.content());
             source.writeTo(out);
-            upload.finish();
-            var digest = out.digest();
+            upload.content().finish();
+            var check = new WriteCheck(this, key, out.digest());
             return switch (condition) {
-                case ALWAYS -> replace(upload, key, digest);
-                case IF_ABSENT -> putIfAbsent(upload, key, digest);
+                case ALWAYS -> replace(upload, check);
+                case IF_ABSENT -> putIfAbsent(upload, check);
             };
         }
     }
 
-    private PutResult replace(S3Upload upload, ObjectKey key, ContentDigest digest)
-            throws IOException {
+    private PutResult replace(S3Upload upload, WriteCheck check) throws IOException {
         if (upload.publish(false) == WriteOutcome.GONE
-                && !compare(key, digest).filter(Stored.class::isInstance).isPresent()) {
-            throw vanished(key);
+                && !check.compare().equals(Optional.of(check.stored()))) {
+            throw check.vanished(address);
         }
-        return stored(digest);
+        return check.stored();
     }
 
-    private PutResult putIfAbsent(S3Upload upload, ObjectKey key, ContentDigest digest)
-            throws IOException {
+    private PutResult putIfAbsent(S3Upload upload, WriteCheck check) throws IOException {
         var conditions = upload.isMultipart() ? probe.ofMultipart() : probe.ofPut();
         return switch (conditions) {
-            case HONORED -> publishIfAbsent(upload, key, digest);
-            case REFUSED, IGNORED -> checkAndPublish(upload, key, digest);
+            case HONORED -> publishIfAbsent(upload, check);
+            case REFUSED, IGNORED -> checkAndPublish(upload, check);
         };
     }
 
-    private PutResult publishIfAbsent(S3Upload upload, ObjectKey key, ContentDigest digest)
-            throws IOException {
+    private PutResult publishIfAbsent(S3Upload upload, WriteCheck check) throws IOException {
         for (var attempt = 0; attempt < CONFLICT_ATTEMPTS_MAX; attempt++) {
             switch (upload.publish(true)) {
                 case WRITTEN -> {
-                    return stored(digest);
+                    return check.stored();
                 }
                 case UNSUPPORTED -> {
-                    return checkAndPublish(upload, key, digest);
+                    return checkAndPublish(upload, check);
                 }
                 case GONE -> {
-                    return compare(key, digest).orElseThrow(() -> vanished(key));
+                    return check.compare().orElseThrow(() -> check.vanished(address));
                 }
                 case EXISTS, CONFLICT -> {
-                    var found = compare(key, digest);
+                    var found = check.compare();
                     if (found.isPresent()) {
                         return found.get();
                     }
@@ -114,47 +105,17 @@ public final class S3Store implements BackupStore {
                 }
             }
         }
-        throw vanished(key);
+        throw check.vanished(address);
     }
 
     /// Emulates a conditional write on a server that does not support them.
-    private PutResult checkAndPublish(S3Upload upload, ObjectKey key, ContentDigest digest)
-            throws IOException {
-        var before = compare(key, digest);
+    private PutResult checkAndPublish(S3Upload upload, WriteCheck check) throws IOException {
+        var before = check.compare();
         if (before.isPresent()) {
             return before.get();
         }
         upload.publish(false);
-        return compare(key, digest).orElseThrow(() -> vanished(key));
-    }
-
-    /// Compares the existing object with the uploaded content. Returns empty if there is no object.
-    private Optional<PutResult> compare(ObjectKey key, ContentDigest digest) throws IOException {
-        var existing = find(key);
-        if (existing.isEmpty()) {
-            return Optional.empty();
-        }
-        if (existing.get().bytes() != digest.bytes()) {
-            return Optional.of(new AlreadyExists(existing.get()));
-        }
-        try (var in = open(key, 0)) {
-            return Optional.of(
-                    ContentDigest.of(in).equals(digest)
-                            ? stored(digest)
-                            : new AlreadyExists(existing.get()));
-        } catch (NoSuchFileException _) {
-            return Optional.empty();
-        } catch (OperatorException failed) {
-            if (failed.code() != ErrorCode.OBJECT_IN_COLD_STORAGE) {
-                throw failed;
-            }
-            // The object is too old to be the result of this call.
-            return Optional.of(new AlreadyExists(existing.get()));
-        }
-    }
-
-    private static Stored stored(ContentDigest digest) {
-        return new Stored(digest.bytes(), digest.sha256());
+        return check.compare().orElseThrow(() -> check.vanished(address));
     }
 
     @Override
@@ -249,32 +210,15 @@ public final class S3Store implements BackupStore {
             var answer = bucket.list("", null, 1).sdkHttpResponse();
             clockAhead =
                     answer.firstMatchingHeader("Date")
-                            .flatMap(S3Failures::httpDate)
-                            .map(theirs -> ahead(asked, Instant.now(), theirs));
+                            .flatMap(ServerClock::parse)
+                            .map(theirs -> ServerClock.ahead(asked, Instant.now(), theirs));
             accessChecked = true;
         }
-    }
-
-    /// Returns the smallest possible skew, given that the server read its clock during the request
-    /// and truncated it to seconds.
-    private static Duration ahead(Instant asked, Instant answered, Instant theirs) {
-        if (answered.isBefore(theirs)) {
-            return Duration.between(theirs, answered);
-        }
-        var end = theirs.plusSeconds(1);
-        return asked.isAfter(end) ? Duration.between(end, asked) : Duration.ZERO;
     }
 
     @Override
     public Optional<Duration> clockAhead() {
         return clockAhead;
-    }
-
-    private OperatorException vanished(ObjectKey key) {
-        return ErrorCode.STORE_FAILED.error(
-                "%s/%s was uploaded, but the store does not return it".formatted(address, key),
-                "No other object was changed.",
-                Remedy.check("run the command again"));
     }
 
     @Override

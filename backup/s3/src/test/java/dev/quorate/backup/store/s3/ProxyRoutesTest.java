@@ -44,7 +44,8 @@ class ProxyRoutesTest {
 
         var proxy = new ProxyRoutes(variables).select(HttpHost.create(url));
 
-        assertThat(proxy.map(found -> found.host().toString()).orElse("none")).isEqualTo(expected);
+        assertThat(proxy.map(found -> ProxyRoutes.hostOf(found).toString()).orElse("none"))
+                .isEqualTo(expected);
     }
 
     @ParameterizedTest

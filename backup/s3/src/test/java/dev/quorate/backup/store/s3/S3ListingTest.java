@@ -8,6 +8,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.store.LocalS3;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoredObject;
+import dev.quorate.backup.store.remote.SortedListing;
 
 import org.junit.jupiter.api.Test;
 

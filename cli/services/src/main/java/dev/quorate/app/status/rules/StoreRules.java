@@ -145,8 +145,11 @@ public final class StoreRules {
                                                         .comment(
                                                                 "refills it from the secondary"
                                                                         + " store")));
+        boolean hasVersions =
+                !last.protection().equals(StoreProtection.NONE)
+                        && spec.backup().store().filter(StoreAddress::canReadVersions).isPresent();
         var past =
-                last.protection().equals(StoreProtection.NONE)
+                !hasVersions
                         ? Remedy.NONE
                         : Subcommand.BACKUP_STATUS
                                 .on(cluster)

@@ -2,7 +2,7 @@ package dev.quorate.manager.spec.codec;
 
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.value.S3Options;
+import dev.quorate.manager.spec.value.StoreAddressParser;
 import dev.quorate.manager.spec.yaml.Position;
 import dev.quorate.manager.spec.yaml.ProblemCollector;
 import dev.quorate.manager.spec.yaml.YamlDocument;
@@ -74,12 +74,12 @@ final class InheritedSettings {
     }
 
     /// Returns whether the cluster's own settings rule out inheriting this key. Settings for a
-    /// feature imply that it is on, and a directory has no S3 options.
+    /// feature imply that it is on, and a store takes no options of another kind of store.
     private static boolean excludes(Mapping own, String key) {
         return (key.equals("enabled") && !own.entries().isEmpty())
-                || (key.equals("s3")
+                || (StoreAddressParser.optionKeys().contains(key)
                         && own.entry("store").map(Entry::value).orElse(own) instanceof Scalar store
-                        && !S3Options.applyTo(store.text()));
+                        && !store.text().startsWith(key + ":"));
     }
 
     private static YamlNode copy(String field, YamlNode node) {

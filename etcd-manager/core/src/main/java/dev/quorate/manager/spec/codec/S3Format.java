@@ -52,31 +52,22 @@ final class S3Format {
 
     private S3Format() {}
 
-    /// Returns the decoder of an address with its S3 options.
-    static Decoder<Optional<StoreAddress>> declare(
-            Keys<StoreAddress> keys, Key<StoreAddress> store) {
+    static StoreFormat.Options declare(Keys<StoreAddress> keys) {
         var s3 =
-                keys.constraint("dependentRequired: {s3: [store]}")
-                        .mapping("s3", "S3 connection settings that override the AWS defaults.")
+                keys.mapping("s3", "S3 connection settings that override the AWS defaults.")
                         .ifPresent(S3Format::ownOptions);
-        var settings = options(s3);
-        return in -> {
-            var options = s3.mapping.section(in).map(settings::get);
-            var address = store.read(in);
-            if (options.isEmpty()) {
-                return address;
-            } else if (address.orElse(null) instanceof S3Address bucket) {
-                return Optional.of(bucket.with(options.get()));
-            } else if (address.isPresent()) {
-                s3.mapping.refuse(
-                        in,
-                        "is set, but the store is a directory",
-                        "remove s3, or set store: s3://bucket/prefix");
-            } else if (!store.has(in)) {
-                store.refuse(in, "is required when s3 is set", StoreFormat.BUCKET);
-            }
-            return address;
-        };
+        Decoder<S3Options> options = options(s3);
+        return new StoreFormat.Options(
+                "s3",
+                "s3://bucket/prefix",
+                s3.mapping,
+                in -> {
+                    S3Options given = options.get(in);
+                    return address ->
+                            address instanceof S3Address bucket
+                                    ? Optional.of(bucket.with(given))
+                                    : Optional.empty();
+                });
     }
 
     private static Optional<S3Options> ownOptions(StoreAddress store) {

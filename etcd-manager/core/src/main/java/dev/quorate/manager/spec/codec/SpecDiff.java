@@ -10,6 +10,7 @@ import dev.quorate.manager.spec.ClusterSpec.VerificationSettings;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.cron.CronSchedule;
+import dev.quorate.manager.spec.value.StoreAddressParser;
 import dev.quorate.manager.spec.yaml.ProblemCollector;
 import dev.quorate.manager.spec.yaml.YamlDocument;
 import dev.quorate.manager.spec.yaml.YamlNode;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -37,19 +39,30 @@ public final class SpecDiff {
     /// Enough slots to cover a week of an hourly schedule.
     private static final int SLOTS = 200;
 
+    /// The fields that say where the primary store is.
+    public static final Set<String> STORE_FIELDS = locationOf("backup.");
+
+    private static final Set<String> SECONDARY_FIELDS = locationOf("backup.secondary.");
+
     /// These say where the members and the backups are. Two machines may differ in them, and no
     /// backup is deleted or exposed because of them.
     private static final Set<String> NOT_POLICIES =
-            Set.of(
-                    "members",
-                    "replacement.automatic",
-                    "backup.store",
-                    "backup.s3.endpoint",
-                    "backup.secondary.s3.endpoint");
+            Stream.of(Set.of("members", "replacement.automatic"), STORE_FIELDS, SECONDARY_FIELDS)
+                    .flatMap(Set::stream)
+                    .filter(field -> !field.equals("backup.secondary.store"))
+                    .collect(Collectors.toUnmodifiableSet());
 
     private static final String UNKNOWN = "unknown";
 
     private SpecDiff() {}
+
+    /// Returns the address of a store, and the endpoint of each kind of store.
+    private static Set<String> locationOf(String store) {
+        Stream<String> endpoints =
+                StoreAddressParser.optionKeys().stream().map(key -> store + key + ".endpoint");
+        return Stream.concat(Stream.of(store + "store"), endpoints)
+                .collect(Collectors.toUnmodifiableSet());
+    }
 
     /// A field that differs.
     ///
@@ -164,15 +177,18 @@ public final class SpecDiff {
     public static List<Change> newReaders(ClusterSpec before, ClusterSpec after) {
         BackupSettings old = before.backup();
         BackupSettings now = after.backup();
-        Map<String, Boolean> widened =
-                Map.of(
-                        "backup.encryption.recipients",
-                                !old.recipients().containsAll(now.recipients()),
-                        "backup.escrow.recipients", !old.escrow().containsAll(now.escrow()),
-                        "backup.secondary.store", now.secondary().isPresent(),
-                        "backup.secondary.s3.endpoint", now.secondary().isPresent());
+        var widened = new HashSet<String>();
+        if (!old.recipients().containsAll(now.recipients())) {
+            widened.add("backup.encryption.recipients");
+        }
+        if (!old.escrow().containsAll(now.escrow())) {
+            widened.add("backup.escrow.recipients");
+        }
+        if (now.secondary().isPresent()) {
+            widened.addAll(SECONDARY_FIELDS);
+        }
         return between(before, after).stream()
-                .filter(change -> widened.getOrDefault(change.field(), false))
+                .filter(change -> widened.contains(change.field()))
                 .map(change -> new Change(change.field(), change.before(), change.after(), true))
                 .toList();
     }
@@ -291,16 +307,20 @@ public final class SpecDiff {
     private static boolean weakens(String field, ClusterSpec before, ClusterSpec after) {
         var old = before.backup();
         var now = after.backup();
+        if (STORE_FIELDS.contains(field)) {
+            // The existing backups stay behind, so the recovery window starts again.
+            return true;
+        }
+        if (SECONDARY_FIELDS.contains(field)) {
+            // A removal is one change, although the endpoint goes with the address.
+            return old.secondary().isPresent()
+                    && (now.secondary().isPresent() || field.endsWith(".store"));
+        }
         return switch (field) {
             case "members" ->
                     grows(after.desiredMembers(), before.desiredMembers(), members -> members);
             case "replacement.automatic" ->
                     after instanceof ManagedSpec managed && !managed.replacement().automatic();
-            // The existing backups stay behind, so the recovery window starts again.
-            case "backup.store", "backup.s3.endpoint" -> true;
-            case "backup.secondary.store" -> old.secondary().isPresent();
-            case "backup.secondary.s3.endpoint" ->
-                    old.secondary().isPresent() && now.secondary().isPresent();
             case "backup.encryption.recipients" -> !now.recipients().containsAll(old.recipients());
             case "backup.escrow.recipients" -> !now.escrow().containsAll(old.escrow());
             case "backup.snapshots.enabled" -> now.snapshots().isEmpty();

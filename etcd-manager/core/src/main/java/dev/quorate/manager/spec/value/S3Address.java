@@ -1,5 +1,7 @@
 package dev.quorate.manager.spec.value;
 
+import dev.quorate.net.Urls;
+
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -74,8 +76,20 @@ public record S3Address(String bucket, String prefix, S3Options options) impleme
         return options.time();
     }
 
+    /// Google Cloud Storage lists generations instead of version IDs.
+    @Override
+    public boolean canReadVersions() {
+        return options.endpoint()
+                .filter(url -> Urls.host(url).endsWith(".googleapis.com"))
+                .isEmpty();
+    }
+
     @Override
     public StoreAddress asOf(Optional<Instant> time) {
+        if (time.isPresent() && !canReadVersions()) {
+            throw StoreAddressParser.withoutVersions(
+                    this, "Quorate cannot read the versions of Google Cloud Storage");
+        }
         return new S3Address(
                 bucket,
                 prefix,
@@ -114,6 +128,21 @@ public record S3Address(String bucket, String prefix, S3Options options) impleme
         options.time()
                 .ifPresent(time -> arguments.addAll(List.of("--store-time", time.toString())));
         return arguments;
+    }
+
+    @Override
+    public Optional<Path> caFile() {
+        return options.caFile();
+    }
+
+    @Override
+    public StoreAddress withCaFile(Optional<Path> file) {
+        return with(options.withServer(options.endpoint(), options.region(), file));
+    }
+
+    @Override
+    public String accessSettings() {
+        return options.region().orElse("null") + (options.pathStyle() ? " true" : " null");
     }
 
     @Override

@@ -3,7 +3,6 @@ package dev.quorate.manager.spec.value;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
-import dev.quorate.net.Urls;
 
 import java.net.URI;
 import java.nio.file.Path;
@@ -11,7 +10,6 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 
 /// The S3 settings that override the AWS defaults.
 ///
@@ -35,9 +33,6 @@ public record S3Options(
         Optional<Instant> time) {
     public static final S3Options NONE =
             new S3Options(Optional.empty(), Optional.empty(), false, Optional.empty());
-
-    private static final Pattern LOOPBACK =
-            Pattern.compile("(?i)localhost\\.?|127(\\.\\d{1,3}){3}|\\[::1]");
 
     public S3Options {
         if (kmsKeyId.isPresent() && sse.equals(Optional.of("AES256"))) {
@@ -106,9 +101,7 @@ public record S3Options(
 
     /// Returns true if traffic to the store leaves this machine without TLS.
     public boolean isRemotePlaintext() {
-        return endpoint.filter(uri -> "http".equals(uri.getScheme()))
-                .filter(uri -> !LOOPBACK.matcher(Urls.host(uri)).matches())
-                .isPresent();
+        return endpoint.filter(EndpointParser::isRemotePlaintext).isPresent();
     }
 
     /// Validates user input. Empty strings are rejected rather than treated as unset.
@@ -141,11 +134,6 @@ public record S3Options(
                 .withSse(value.apply("s3-sse"));
     }
 
-    /// Returns whether the text of an address has the scheme to which these options apply.
-    public static boolean applyTo(String address) {
-        return address.startsWith("s3:");
-    }
-
     /// Parses an address of any kind, which was given together with these options.
     ///
     /// @throws OperatorException (bad input) if the address is invalid, or cannot have the options
@@ -155,9 +143,7 @@ public record S3Options(
             return s3.with(this);
         }
         if (!equals(NONE)) {
-            throw StoreAddressParser.invalid(
-                    "the store %s is a directory, but S3 options were given".formatted(text),
-                    "remove the --s3-* options, or use an s3:// store");
+            throw StoreAddressParser.foreignOptions(address, "s3");
         }
         return address;
     }

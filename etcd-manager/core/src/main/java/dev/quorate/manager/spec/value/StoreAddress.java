@@ -16,7 +16,7 @@ import java.util.Optional;
 /// location exists.
 ///
 /// Code outside a store asks an address about a behavior, and never about its kind.
-public sealed interface StoreAddress permits StoreAddress.Directory, S3Address {
+public sealed interface StoreAddress permits StoreAddress.Directory, S3Address, AzureAddress {
     /// The unit of an object store that has versioning and locks.
     ///
     /// @param server empty for the provider's default
@@ -38,7 +38,7 @@ public sealed interface StoreAddress permits StoreAddress.Directory, S3Address {
     ///
     /// @throws OperatorException (bad input) if a setting is invalid
     static StoreAddress fromSettings(Map<String, String> settings) {
-        return S3Options.fromSettings(settings).address(settings.getOrDefault("store", ""));
+        return StoreAddressParser.address(settings);
     }
 
     /// Returns the [#arguments] by their names without dashes. A flag has the value `true`.
@@ -58,7 +58,18 @@ public sealed interface StoreAddress permits StoreAddress.Directory, S3Address {
 
     /// Returns the file with the CAs of the store's server, unless those of the JDK apply.
     default Optional<Path> caFile() {
-        return Optional.ofNullable(settings().get("s3-ca")).map(Path::of);
+        return Optional.empty();
+    }
+
+    /// Replaces or removes the [#caFile] of an address that can have one.
+    default StoreAddress withCaFile(Optional<Path> file) {
+        return this;
+    }
+
+    /// Returns the settings that every machine needs besides the [#id] and the CAs. The record of a
+    /// recovery kit has a digest of this text, so it must never change for an existing address.
+    default String accessSettings() {
+        return "null null";
     }
 
     /// Returns a unique identifier. It includes the endpoint, because buckets on different servers
@@ -98,6 +109,11 @@ public sealed interface StoreAddress permits StoreAddress.Directory, S3Address {
 
     /// Returns the time as of which the store is read. Such a store is read-only.
     Optional<Instant> time();
+
+    /// Returns whether [#asOf] accepts a time.
+    default boolean canReadVersions() {
+        return false;
+    }
 
     /// Returns the address of the store as it was at a time, or as it is now.
     ///
@@ -170,10 +186,7 @@ public sealed interface StoreAddress permits StoreAddress.Directory, S3Address {
         @Override
         public StoreAddress asOf(Optional<Instant> time) {
             if (time.isPresent()) {
-                throw ErrorCode.USAGE.error(
-                        "cannot read %s as of an earlier time: a directory has no versions"
-                                .formatted(this),
-                        Remedy.check("run the command without --store-time"));
+                throw StoreAddressParser.withoutVersions(this, "a directory has no versions");
             }
             return this;
         }

@@ -10,6 +10,7 @@ import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.spec.value.StoreAddressParser;
 import dev.quorate.manager.state.StateStore;
 import dev.quorate.net.Urls;
 
@@ -60,8 +61,9 @@ public record SharedStateCheck(Path root, StateStore store) {
                     "its backup store is inside the state directory %s, which managers on other machines cannot read"
                             .formatted(root),
                     Remedy.check(
-                            "choose a store that every manager can reach, such as"
-                                    + " s3://BUCKET/PREFIX, with --store or backup.store"));
+                            "choose a store that every manager can reach, such as "
+                                    + StoreAddressParser.remoteForms()
+                                    + ", with --store or backup.store"));
         }
     }
 

@@ -73,6 +73,7 @@ class InheritedSettingsTest {
                     backup: {retention: {keep: 3}}          | ~backup.retention.keep
                     objectives: {rto: 1m}                   | ~objectives.rto
                     backup: {store: "s3://other"}           | ~backup.store
+                    backup: {store: "azure://acme/other"}   | ~backup.store -backup.s3.region -backup.s3.pathStyle
                     backup: {store: "file:///srv/other"}    | ~backup.store -backup.s3.region -backup.s3.pathStyle
                     backup: {encryption: {enabled: false}}  | -backup.encryption.recipients
                     backup: {escrow: {enabled: false}}      | -backup.escrow.recipients

@@ -24,6 +24,23 @@ class SpecDiffTest {
     }
 
     @Test
+    void anotherAzureEndpointNeedsAConfirmationLikeAnotherStore() {
+        String backup =
+                "backup: {store: 'azure://acme/one', azure: {endpoint: 'https://%s'}, secondary:"
+                        + " {store: 'azure://acme/two', azure: {endpoint: 'https://%1$s'}}}";
+        ClusterSpec before = spec(H1, backup.formatted("a.example.com"));
+        ClusterSpec after = spec(H1, backup.formatted("b.example.com"));
+
+        assertThat(SpecDiff.weakenings(before, after))
+                .extracting(SpecDiff.Change::field)
+                .containsExactlyInAnyOrder(
+                        "backup.azure.endpoint", "backup.secondary.azure.endpoint");
+        assertThat(SpecDiff.newReaders(before, after))
+                .extracting(SpecDiff.Change::field)
+                .containsExactly("backup.secondary.azure.endpoint");
+    }
+
+    @Test
     void anotherSecondaryStoreWeakensProtection() {
         String backup = "backup: {secondary: {store: 'file:///srv/%s'}}";
         String host = "{name: a, address: 192.0.2.1}";

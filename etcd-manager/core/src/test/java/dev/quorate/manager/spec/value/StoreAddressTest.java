@@ -13,6 +13,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 class StoreAddressTest {
@@ -82,10 +85,10 @@ class StoreAddressTest {
                 "s3://bucket/a/./x          | path segment '.'",
                 "s3://bucket//a//           | empty path segment",
                 "s3://bucket//              | empty path segment",
-                "s3://bucket/a b            | not portable across S3 stores",
-                "s3://bucket/a+b            | not portable across S3 stores",
-                "s3://bucket/a%2Fb          | not portable across S3 stores",
-                "s3://bucket/ä              | not portable across S3 stores",
+                "s3://bucket/a b            | not portable across stores",
+                "s3://bucket/a+b            | not portable across stores",
+                "s3://bucket/a%2Fb          | not portable across stores",
+                "s3://bucket/ä              | not portable across stores",
                 "s3://key:secret@bucket/p   | has credentials or a port",
                 "https://b.s3.amazonaws.com | is an HTTP URL",
                 "http://127.0.0.1:9000/b    | is an HTTP URL",
@@ -99,7 +102,14 @@ class StoreAddressTest {
                 "file:///a//b               | empty path segment",
                 "file:///a%20b              | percent-encoded",
                 "/srv/backups               | has no scheme",
-                "gs://bucket                | has no supported scheme",
+                "ftp://bucket               | has no supported scheme",
+                "azure://                   | has no valid storage account",
+                "azure://Acme/backups       | has no valid storage account",
+                "azure://acme               | has no container",
+                "azure://acme/a--b          | not a valid container name",
+                "azure://acme/backups/a//b  | empty path segment",
+                "az://backups/etcd          | not in Quorate's form for Azure",
+                "https://acme.blob.core.windows.net/c | not in Quorate's form for Azure",
                 "''                         | has no supported scheme",
             })
     void rejectsInvalidAddressWithReason(String text, String why) {
@@ -111,6 +121,98 @@ class StoreAddressTest {
                             assertThat(refusal.problem()).contains(why);
                             assertThat(refusal.remedy().text()).isNotEmpty();
                         });
+    }
+
+    @Test
+    void azureAddressKeepsItsEndpointUnlessThatIsThePublicCloud() {
+        StoreAddress government = azure("https://acme.blob.core.usgovcloudapi.net/");
+
+        assertThat(government.id())
+                .isEqualTo("azure://acme/backups/etcd at https://acme.blob.core.usgovcloudapi.net");
+        assertThat(StoreAddress.fromSettings(government.settings())).isEqualTo(government);
+        assertThat(azure("https://acme.blob.core.windows.net"))
+                .isEqualTo(StoreAddress.parse("azure://acme/backups/etcd"));
+    }
+
+    private static StoreAddress azure(String endpoint) {
+        return StoreAddress.fromSettings(
+                Map.of("store", "azure://acme/backups/etcd/", "azure-endpoint", endpoint));
+    }
+
+    @Test
+    void rejectsTheOptionsOfAnotherKindOfStore() {
+        assertThatThrownBy(() ->
+                        StoreAddress.fromSettings(
+                                Map.of("store", "azure://acme/backups", "s3-region", "eu-1")))
+                .hasMessageContaining("is in Azure, but S3 options were given");
+        assertThatThrownBy(() ->
+                        StoreAddress.fromSettings(
+                                Map.of(
+                                        "store",
+                                        "s3://backups",
+                                        "azure-endpoint",
+                                        "https://a.example.com")))
+                .hasMessageContaining("is in S3, but Azure options were given");
+    }
+
+    @Test
+    void rejectsAPastedSasWithoutEchoingIt() {
+        assertThatThrownBy(() -> StoreAddress.parse("azure://acme/backups?sv=1&sig=hunter2"))
+                .hasMessageContaining("contains a SAS")
+                .hasMessageNotContaining("hunter2");
+        assertThatThrownBy(() -> azure("https://acme.blob.core.windows.net/?sig=hunter2"))
+                .hasMessageNotContaining("hunter2");
+    }
+
+    @Test
+    void googleCloudStorageLeadsToItsS3Interface() {
+        assertThatThrownBy(() -> StoreAddress.parse("gs://backups/etcd"))
+                .isInstanceOfSatisfying(
+                        OperatorException.class,
+                        refusal -> {
+                            assertThat(refusal.problem())
+                                    .contains("untested", "one writer", "no --store-time");
+                            assertThat(refusal.remedy().text())
+                                    .contains(
+                                            "--store s3://backups/etcd --s3-endpoint"
+                                                    + " https://storage.googleapis.com");
+                        });
+    }
+
+    @Test
+    void readsNoVersionsOfAzureOrGoogleCloudStorage() {
+        StoreAddress google =
+                StoreAddress.fromSettings(
+                        Map.of(
+                                "store",
+                                "s3://backups",
+                                "s3-endpoint",
+                                "https://storage.googleapis.com"));
+        for (StoreAddress address : List.of(google, StoreAddress.parse("azure://acme/backups"))) {
+            assertThat(address.canReadVersions()).isFalse();
+            assertThat(address.asOf(Optional.empty())).isEqualTo(address);
+            assertThatThrownBy(() -> address.asOf(Optional.of(Instant.EPOCH)))
+                    .hasMessageContaining("cannot read the versions of");
+        }
+    }
+
+    /// The records of existing recovery kits have a digest of these texts.
+    @Test
+    void accessSettingsAreThoseOfTheFirstRelease() {
+        assertThat(StoreAddress.parse("file:///srv/backups").accessSettings())
+                .isEqualTo("null null");
+        assertThat(StoreAddress.parse("s3://backups").accessSettings()).isEqualTo("null null");
+        assertThat(
+                        StoreAddress.fromSettings(
+                                        Map.of(
+                                                "store",
+                                                "s3://backups",
+                                                "s3-region",
+                                                "GRA",
+                                                "s3-path-style",
+                                                "true"))
+                                .accessSettings())
+                .isEqualTo("GRA true");
     }
 
     @Test

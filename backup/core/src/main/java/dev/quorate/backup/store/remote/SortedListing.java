@@ -1,4 +1,4 @@
-package dev.quorate.backup.store.s3;
+package dev.quorate.backup.store.remote;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
@@ -21,12 +21,12 @@ import java.util.stream.Stream;
 /// Not every server sorts by the full key: SeaweedFS sorts each folder, and S3 directory buckets do
 /// not sort. Entries are therefore held back until the listing ends or the window is full. A key
 /// that arrives too late even for that fails the listing.
-final class SortedListing<T> {
+public final class SortedListing<T> {
     /// About 25 MiB. Anyone who can write to the store decides how long a listing is.
-    static final int WINDOW_KEYS = 100_000;
+    public static final int WINDOW_KEYS = 100_000;
 
     /// Fetches the pages of one listing.
-    interface Pages<T> {
+    public interface Pages<T> {
         /// Passes on the entries of the next page, and returns whether more pages follow.
         boolean fetch(BiConsumer<ObjectKey, T> entries) throws IOException;
     }
@@ -45,7 +45,7 @@ final class SortedListing<T> {
     /// Fills the window immediately, so that a denied listing fails here.
     ///
     /// @param merge chooses between an earlier and a later entry with the same key
-    static <T> Stream<T> of(Pages<T> pages, BinaryOperator<T> merge) throws IOException {
+    public static <T> Stream<T> of(Pages<T> pages, BinaryOperator<T> merge) throws IOException {
         var listing = new SortedListing<>(pages, merge);
         listing.fill();
         return Stream.iterate(listing.next(), Optional::isPresent, _ -> listing.next())
@@ -83,7 +83,7 @@ final class SortedListing<T> {
         window.merge(key, entry, merge);
     }
 
-    static OperatorException unusable(String what, String advice) {
+    public static OperatorException unusable(String what, String advice) {
         return ErrorCode.STORE_FAILED.error(
                 "invalid listing from the backup store: " + what,
                 "No object in the backup store was changed.",

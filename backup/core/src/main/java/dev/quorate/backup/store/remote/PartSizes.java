@@ -1,4 +1,4 @@
-package dev.quorate.backup.store.s3;
+package dev.quorate.backup.store.remote;
 
 /// Chooses part sizes for an upload of unknown length. Parts start small to save memory and double
 /// periodically, so that S3's maximum of 10,000 parts can hold its maximum object size of 5 TiB.

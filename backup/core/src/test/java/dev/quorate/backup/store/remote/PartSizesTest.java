@@ -1,4 +1,4 @@
-package dev.quorate.backup.store.s3;
+package dev.quorate.backup.store.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,0 +1,313 @@
+package dev.quorate.backup.store.azure;
+
+import static dev.quorate.backup.store.azure.AzureVariables.AUTHORITY;
+import static dev.quorate.backup.store.azure.AzureVariables.CLIENT;
+import static dev.quorate.backup.store.azure.AzureVariables.CONNECTION_STRING;
+import static dev.quorate.backup.store.azure.AzureVariables.KEY;
+import static dev.quorate.backup.store.azure.AzureVariables.SAS;
+import static dev.quorate.backup.store.azure.AzureVariables.TENANT;
+import static dev.quorate.backup.store.azure.AzureVariables.TOKEN_FILE;
+import static dev.quorate.backup.store.azure.AzureVariables.invalid;
+
+import com.azure.core.credential.AzureSasCredential;
+import com.azure.core.credential.TokenCredential;
+import com.azure.core.http.HttpClient;
+import com.azure.core.http.jdk.httpclient.JdkHttpClientBuilder;
+import com.azure.core.http.policy.FixedDelay;
+import com.azure.core.http.policy.RetryPolicy;
+import com.azure.core.util.Configuration;
+import com.azure.core.util.ConfigurationBuilder;
+import com.azure.identity.AzureAuthorityHosts;
+import com.azure.identity.ManagedIdentityCredentialBuilder;
+import com.azure.identity.WorkloadIdentityCredentialBuilder;
+import com.azure.storage.blob.BlobContainerClient;
+import com.azure.storage.blob.BlobServiceClientBuilder;
+import com.azure.storage.blob.BlobServiceVersion;
+import com.azure.storage.common.StorageSharedKeyCredential;
+import com.azure.storage.common.policy.RequestRetryOptions;
+import com.azure.storage.common.policy.RetryPolicyType;
+
+import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.backup.store.StoreSettings.SavedVariables;
+import dev.quorate.backup.store.remote.ProxyVariables;
+import dev.quorate.backup.store.remote.ProxyVariables.Proxy;
+import dev.quorate.certs.Tls;
+import dev.quorate.manager.spec.value.AzureAddress;
+import dev.quorate.net.Urls;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.Authenticator;
+import java.net.InetSocketAddress;
+import java.net.PasswordAuthentication;
+import java.net.ProxySelector;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// Builds the SDK's client for one container, with one source of credentials. There is no chain: a
+/// source that fails is reported, and no machine asks a metadata service unless it is told to.
+///
+/// @param address has the endpoint in use
+/// @param source the variable that has the credentials
+/// @param savedIn the file from which `daemon install` has supplied the variables
+record AzureConnection(
+        AzureAddress address,
+        AzureVariables variables,
+        String source,
+        Optional<Path> savedIn,
+        int attempts,
+        Duration attemptTimeout) {
+    /// A newer SDK defaults to a version that some regions and Azurite do not have yet.
+    private static final BlobServiceVersion API_VERSION = BlobServiceVersion.V2024_11_04;
+
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration RETRY_PAUSE_FIRST = Duration.ofMillis(200);
+    private static final Duration RETRY_PAUSE_MAX = Duration.ofSeconds(10);
+
+    /// The SDK cannot close a client, and each one caches its token. The daemon opens its store for
+    /// every job, so the clients last as long as the process.
+    private static final Map<AzureConnection, BlobContainerClient> CLIENTS =
+            new ConcurrentHashMap<>();
+
+    /// Uses the process's own variables if they have credentials, and otherwise the daemon's.
+    ///
+    /// @throws dev.quorate.OperatorException if there are no credentials
+    static AzureConnection of(
+            AzureAddress address, StoreSettings settings, Map<String, String> environment) {
+        var own = new AzureVariables(environment);
+        Optional<SavedVariables> saved =
+                settings.saved().filter(_ -> own.sourceFor(address.account()).isEmpty());
+        AzureVariables variables = saved.map(file -> new AzureVariables(file.values())).orElse(own);
+        String source =
+                variables
+                        .sourceFor(address.account())
+                        .orElseThrow(() -> own.noCredentials(address));
+        return new AzureConnection(
+                address,
+                variables,
+                source,
+                saved.map(SavedVariables::file),
+                settings.attempts(),
+                settings.attemptTimeout());
+    }
+
+    /// Names the credentials for an error.
+    String origin() {
+        String name =
+                switch (source) {
+                    case CONNECTION_STRING, KEY, SAS -> source;
+                    case TOKEN_FILE ->
+                            "the workload identity in %s and %s".formatted(CLIENT, TOKEN_FILE);
+                    case CLIENT -> "the managed identity in " + CLIENT;
+                    default -> "this machine's managed identity";
+                };
+        return name + savedIn.map(" (saved in %s)"::formatted).orElse("");
+    }
+
+    Optional<Proxy> proxy() {
+        return proxyFor(address.serviceUrl());
+    }
+
+    private Optional<Proxy> proxyFor(URI url) {
+        return new ProxyVariables(variables.values())
+                .select(url.getScheme(), Urls.host(url), Urls.port(url));
+    }
+
+    /// Returns the client, without contacting Azure.
+    ///
+    /// @throws dev.quorate.OperatorException (bad input) if a variable is invalid
+    BlobContainerClient client() {
+        return CLIENTS.computeIfAbsent(this, AzureConnection::build);
+    }
+
+    private BlobContainerClient build() {
+        var retries =
+                new RequestRetryOptions(
+                        RetryPolicyType.EXPONENTIAL,
+                        attempts,
+                        /* tryTimeout= */ (Duration) null,
+                        RETRY_PAUSE_FIRST,
+                        RETRY_PAUSE_MAX,
+                        /* secondaryHost= */ null);
+        var builder =
+                new BlobServiceClientBuilder()
+                        .serviceVersion(API_VERSION)
+                        .retryOptions(retries)
+                        .httpClient(httpClient(proxy()));
+        BlobContainerClient client;
+        try {
+            builder.endpoint(address.serviceUrl().toString());
+            addCredentials(builder);
+            client = builder.buildClient().getBlobContainerClient(address.container());
+        } catch (IllegalArgumentException refused) {
+            throw invalid(
+                    "cannot connect to %s: %s"
+                            .formatted(
+                                    address.serviceUrl(),
+                                    variables.redact(String.valueOf(refused.getMessage()))),
+                    "check the endpoint and " + origin());
+        }
+        // The SDK takes a path for an account if the URL has a port, and otherwise drops it.
+        if (!client.getAccountUrl().equals(address.serviceUrl().toString())) {
+            throw invalid(
+                    "the Azure SDK cannot use the endpoint " + address.serviceUrl(),
+                    "use https://ACCOUNT.blob.DOMAIN, or http://HOST:PORT/ACCOUNT for an emulator");
+        }
+        return client;
+    }
+
+    private void addCredentials(BlobServiceClientBuilder builder) {
+        switch (source) {
+            case CONNECTION_STRING -> {
+                ConnectionString fields = variables.connectionString().orElseThrow();
+                if (fields.key().isPresent()) {
+                    builder.credential(sharedKey(fields.key().get()));
+                } else {
+                    builder.credential(
+                            sas(
+                                    fields.sas()
+                                            .orElseThrow(() ->
+                                                    invalid(
+                                                            origin()
+                                                                    + " has neither an AccountKey"
+                                                                    + " nor a"
+                                                                    + " SharedAccessSignature",
+                                                            "put the whole connection string in"
+                                                                + " quotes, because a shell ends it"
+                                                                + " at a semicolon"))));
+                }
+            }
+            case KEY -> builder.credential(sharedKey(variables.get(KEY).orElseThrow()));
+            case SAS -> builder.credential(sas(variables.get(SAS).orElseThrow()));
+            case TOKEN_FILE -> builder.credential(workloadIdentity());
+            default -> builder.credential(managedIdentity());
+        }
+    }
+
+    private StorageSharedKeyCredential sharedKey(String key) {
+        try {
+            var _ = Base64.getDecoder().decode(key);
+        } catch (IllegalArgumentException _) {
+            throw invalid(
+                    "the account key in %s is not Base64".formatted(origin()),
+                    "copy the key again from the storage account's access keys");
+        }
+        return new StorageSharedKeyCredential(address.account(), key);
+    }
+
+    private AzureSasCredential sas(String token) {
+        if (!token.matches("\\??(?=(.*&)?sig=)[\\w%&=.:+/,~-]+")) {
+            throw invalid(
+                    origin() + " has no valid SAS",
+                    "use only the query of the SAS URL, in quotes: 'sv=...&sig=...'");
+        }
+        // Unlike a key, the SAS itself is sent.
+        if (address.isRemotePlaintext()) {
+            throw invalid(
+                    "cannot send the SAS in %s to %s without TLS"
+                            .formatted(origin(), address.serviceUrl()),
+                    "use an https:// endpoint");
+        }
+        return new AzureSasCredential(token);
+    }
+
+    private TokenCredential workloadIdentity() {
+        String file = variables.get(TOKEN_FILE).orElseThrow();
+        if (!Files.isReadable(Path.of(file))) {
+            throw invalid(
+                    "cannot read %s, which %s names".formatted(file, TOKEN_FILE),
+                    "check the pod's label azure.workload.identity/use and its service account");
+        }
+        String authority = variables.get(AUTHORITY).orElse(AzureAuthorityHosts.AZURE_PUBLIC_CLOUD);
+        return new WorkloadIdentityCredentialBuilder()
+                .tokenFilePath(file)
+                .tenantId(variables.require(TENANT, TOKEN_FILE))
+                .clientId(variables.require(CLIENT, TOKEN_FILE))
+                .authorityHost(authority)
+                // The authority is the operator's choice, and the public cloud may be unreachable.
+                .disableInstanceDiscovery()
+                .retryPolicy(tokenRetries())
+                .httpClient(httpClient(proxyFor(URI.create(authority))))
+                .build();
+    }
+
+    private TokenCredential managedIdentity() {
+        if (source.equals(CLIENT) && variables.get("AZURE_CLIENT_SECRET").isPresent()) {
+            throw invalid(
+                    "AZURE_CLIENT_SECRET is set, but Quorate cannot log in as a service principal"
+                            + " with a secret",
+                    "set %s or %s, or unset the secret to use a managed identity"
+                            .formatted(KEY, SAS));
+        }
+        // The metadata service refuses requests through a proxy.
+        var builder =
+                new ManagedIdentityCredentialBuilder()
+                        .retryPolicy(tokenRetries())
+                        .httpClient(httpClient(Optional.empty()));
+        variables.get(CLIENT).ifPresent(builder::clientId);
+        return builder.build();
+    }
+
+    /// Each attempt of a request asks for the token again. With the default retries, a machine
+    /// without a metadata service would need over two minutes to fail.
+    private static RetryPolicy tokenRetries() {
+        return new RetryPolicy(new FixedDelay(1, Duration.ofSeconds(1)));
+    }
+
+    private HttpClient httpClient(Optional<Proxy> proxy) {
+        java.net.http.HttpClient.Builder jdk =
+                java.net.http.HttpClient.newBuilder()
+                        .proxy(java.net.http.HttpClient.Builder.NO_PROXY);
+        try {
+            jdk.sslContext(Tls.systemContext());
+        } catch (IOException unreadable) {
+            throw new UncheckedIOException(unreadable);
+        }
+        proxy.ifPresent(chosen -> connectThrough(chosen, jdk));
+        // An empty configuration keeps the SDK from choosing a proxy by its own rules.
+        Configuration none =
+                new ConfigurationBuilder(_ -> Map.of(), _ -> Map.of(), _ -> Map.of()).build();
+        return new JdkHttpClientBuilder(jdk)
+                .configuration(none)
+                .connectionTimeout(CONNECT_TIMEOUT)
+                .responseTimeout(attemptTimeout)
+                .readTimeout(attemptTimeout)
+                .writeTimeout(Duration.ZERO)
+                .build();
+    }
+
+    private static void connectThrough(Proxy proxy, java.net.http.HttpClient.Builder jdk) {
+        if (!proxy.scheme().equals("http")) {
+            throw invalid(
+                    "cannot reach Azure through %s: the JDK supports no TLS to a proxy"
+                            .formatted(proxy),
+                    "set %s to http://HOST:PORT".formatted(proxy.variable()));
+        }
+        jdk.proxy(ProxySelector.of(InetSocketAddress.createUnresolved(proxy.host(), proxy.port())));
+        if (proxy.user().isEmpty()) {
+            return;
+        }
+        // By default, the JDK sends no password for a tunnel. It reads this before its first
+        // request.
+        System.setProperty("jdk.http.auth.tunneling.disabledSchemes", "");
+        jdk.authenticator(
+                new Authenticator() {
+                    @Override
+                    protected @Nullable PasswordAuthentication getPasswordAuthentication() {
+                        if (getRequestorType() != RequestorType.PROXY) {
+                            return null;
+                        }
+                        return new PasswordAuthentication(
+                                proxy.user(), proxy.password().toCharArray());
+                    }
+                });
+    }
+}

@@ -1,0 +1,172 @@
+package dev.quorate.backup.store.azure;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpHandler;
+import com.sun.net.httpserver.HttpServer;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.ObjectSource;
+import dev.quorate.backup.store.PutCondition;
+import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.manager.spec.value.AzureAddress;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+
+/// Tests the responses that Azurite cannot give, as Azure's REST reference describes them.
+class AzureStoreTest {
+    private static final ObjectKey KEY = new ObjectKey("prod/cluster.json");
+    private static final String SIGNATURE = "c2VjcmV0%2Bc2lnbmF0dXJl";
+
+    private final HttpServer server =
+            HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+
+    AzureStoreTest() throws IOException {}
+
+    @AfterEach
+    void stop() {
+        server.stop(0);
+    }
+
+    private AzureStore storeAt(HttpHandler handler) {
+        return storeAt(handler, Duration.ofSeconds(30));
+    }
+
+    private AzureStore storeAt(HttpHandler handler, Duration timeout) {
+        server.createContext("/", handler);
+        server.start();
+        var endpoint =
+                URI.create("http://127.0.0.1:%d/acme".formatted(server.getAddress().getPort()));
+        return new AzureStore(
+                new AzureAddress("acme", "backups", "etcd", Optional.of(endpoint)),
+                StoreSettings.DEFAULT.withRetries(2, timeout),
+                Map.of(AzureVariables.SAS, "sv=2024-11-04&sig=" + SIGNATURE));
+    }
+
+    private static boolean asksForAccount(HttpExchange exchange) {
+        return exchange.getRequestURI().getQuery().contains("restype=account");
+    }
+
+    private static void succeed(HttpExchange exchange, String header, String value)
+            throws IOException {
+        try (exchange) {
+            exchange.getResponseHeaders().add(header, value);
+            exchange.sendResponseHeaders(200, -1);
+        }
+    }
+
+    private static void fail(HttpExchange exchange, int status, String code, String message)
+            throws IOException {
+        try (exchange) {
+            exchange.getRequestBody().readAllBytes();
+            byte[] body =
+                    "<Error><Code>%s</Code><Message>%s\nRequestId:1</Message></Error>"
+                            .formatted(code, message)
+                            .getBytes(UTF_8);
+            exchange.getResponseHeaders().add("x-ms-error-code", code);
+            exchange.getResponseHeaders().add("Content-Type", "application/xml");
+            exchange.sendResponseHeaders(status, body.length);
+            exchange.getResponseBody().write(body);
+        }
+    }
+
+    @Test
+    void refusesAHierarchicalNamespace() {
+        AzureStore store = storeAt(exchange -> succeed(exchange, "x-ms-is-hns-enabled", "true"));
+
+        assertThatThrownBy(() -> store.list(""))
+                .hasMessageContaining("has a hierarchical namespace");
+    }
+
+    @Test
+    void recognizesAHierarchicalNamespaceByABlobIfTheAccountIsDenied() {
+        AzureStore store =
+                storeAt(exchange -> {
+                    if (asksForAccount(exchange)) {
+                        fail(exchange, 403, "AuthorizationPermissionMismatch", "Not authorized.");
+                    } else {
+                        succeed(exchange, "x-ms-resource-type", "file");
+                    }
+                });
+
+        assertThatThrownBy(() -> store.find(KEY))
+                .hasMessageContaining("has a hierarchical namespace");
+    }
+
+    @Test
+    void explainsAnImmutabilityPolicy() {
+        AzureStore store =
+                storeAt(exchange -> {
+                    if (asksForAccount(exchange)) {
+                        succeed(exchange, "x-ms-is-hns-enabled", "false");
+                    } else {
+                        fail(
+                                exchange,
+                                409,
+                                "BlobImmutableDueToPolicy",
+                                "The blob is immutable due to a policy.");
+                    }
+                });
+
+        OperatorException replacing =
+                catchThrowableOfType(
+                        OperatorException.class,
+                        () -> store.put(KEY, ObjectSource.of(new byte[1]), PutCondition.ALWAYS));
+        OperatorException deleting =
+                catchThrowableOfType(OperatorException.class, () -> store.delete(KEY));
+
+        assertThat(replacing.code()).isEqualTo(ErrorCode.STORE_DENIED);
+        assertThat(replacing.problem())
+                .contains(
+                        "cannot write the blob etcd/prod/cluster.json",
+                        "409 BlobImmutableDueToPolicy (The blob is immutable");
+        assertThat(replacing.remedy().text()).contains("version-level immutability");
+        assertThat(deleting.remedy().text()).contains("wait until the protection has ended");
+    }
+
+    @Test
+    void removesTheSasFromAnErrorThatQuotesTheRequest() {
+        AzureStore store =
+                storeAt(exchange ->
+                        fail(
+                                exchange,
+                                503,
+                                "ServerBusy",
+                                "Cannot serve "
+                                        + exchange.getRequestURI()
+                                                .toString()
+                                                .replace("&", "&amp;")));
+
+        OperatorException failure =
+                catchThrowableOfType(OperatorException.class, () -> store.list(""));
+
+        assertThat(failure.code()).isEqualTo(ErrorCode.STORE_UNREACHABLE);
+        assertThat(failure)
+                .hasMessageContaining("sig=REDACTED")
+                .hasMessageNotContaining("c2VjcmV0")
+                .hasNoCause();
+    }
+
+    @Test
+    void endsACallThatGetsNoResponse() {
+        AzureStore store = storeAt(_ -> {}, Duration.ofMillis(300));
+
+        assertThatThrownBy(() -> store.find(KEY)).hasMessageContaining("timed out");
+    }
+}
