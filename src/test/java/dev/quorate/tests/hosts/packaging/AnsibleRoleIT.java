@@ -104,7 +104,11 @@ class AnsibleRoleIT {
             CommandRun wrongKey =
                     node.run("AZURE_STORAGE_KEY=d3Jvbmc= quorate daemon install --yes");
             assertThat(wrongKey.err()).contains("rejected the credentials");
-            assertThat(node.succeed("cat /etc/quorate/store.env")).contains(AzuriteServer.KEY);
+            node.succeed(
+                    "AZURE_STORAGE_CONNECTION_STRING='AccountName=other;AccountKey=b3RoZXI='"
+                            + " quorate daemon install --yes");
+            assertThat(node.succeed("cat /etc/quorate/store.env"))
+                    .contains(AzuriteServer.KEY, "AccountName=other");
             assertThat(node.succeed("journalctl --all -u quorate"))
                     .doesNotContain(AzuriteServer.KEY);
         }

@@ -106,7 +106,7 @@ class AzureBackupsIT {
             assertThat(
                             shell.run("cluster status -c prod -o json")
                                     .json()
-                                    .at("/backup/protection")
+                                    .at("/backup/storeProtection")
                                     .asString())
                     .isEqualTo("unknown");
             assertThat(shell.run("doctor").out())

@@ -166,7 +166,7 @@ class AzureIdentityIT {
     @Test
     void asksNoMetadataServiceWithoutCredentials() throws Exception {
         list().expectRefusal(
-                        12,
+                        11,
                         "no credentials found",
                         "AZURE_STORAGE_KEY",
                         "export AZURE_TOKEN_CREDENTIALS=");

@@ -255,7 +255,7 @@ class AzureStoreIT implements StoreContract {
 
                 assertThatThrownBy(in::readAllBytes)
                         .isInstanceOf(IOException.class)
-                        .hasMessageContaining("was replaced during the download");
+                        .hasMessageContaining("was replaced or deleted during the download");
             }
         }
     }

@@ -41,6 +41,11 @@ public interface StoreProvider {
     /// Returns whether an environment variable has credentials or settings for this kind of store.
     boolean readsVariable(String name);
 
+    /// Returns whether a store takes its credentials from those variables.
+    default boolean usesVariables(StoreAddress address) {
+        return true;
+    }
+
     /// Returns the saved variables that new ones make obsolete, because they would take precedence
     /// or belong to the old credentials.
     default Set<String> replacedVariables(Map<String, String> saved, Map<String, String> added) {

@@ -32,7 +32,7 @@ import java.util.function.Consumer;
             "Check this machine, or the servers of a cluster",
             "On this machine, checks Java, etcd binaries, the state directory, disk space, fsync"
                     + " latency, the clock, ports, the open file limit, required programs, and the"
-                    + " versioning and Object Lock of backup buckets.",
+                    + " protection of remote backup stores against deletion.",
             "With -c or -f, checks the cluster's servers instead, if it has any: SSH, sudo,"
                 + " systemd, required programs, the architecture, addresses, ports, firewalls, the"
                 + " data directory, disk space, fsync latency and the clock. Commands that add a"

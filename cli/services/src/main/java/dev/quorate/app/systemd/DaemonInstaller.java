@@ -16,6 +16,7 @@ import dev.quorate.Text;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.notify.Alerting;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.notify.DaemonOptions;
@@ -23,6 +24,7 @@ import dev.quorate.app.status.ServiceStatus;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.backup.store.StoreProvider;
+import dev.quorate.backup.store.StoreSettings.SavedVariables;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.ssh.SshConnection;
@@ -299,19 +301,50 @@ public final class DaemonInstaller {
         }
     }
 
-    /// Keeps wrong credentials from replacing those that work.
+    /// Keeps wrong credentials from replacing those that work. Each store that the new variables
+    /// may affect is tried with the file as it would be written.
     private void tryNewCredentials(Plan plan) throws IOException {
+        var merged =
+                new SavedVariables(
+                        plan.credentialsFile(),
+                        UnitFiles.variables(credentials(plan).lines().toList()));
+        StoreOpener asDaemon =
+                (address, settings) -> stores.open(address, settings.withSaved(merged));
         for (String name : plan.clusters()) {
             try (Cluster cluster = clusters.open(name)) {
-                if (plan.variables().stream()
-                        .noneMatch(Stores.provider(cluster.backupStore())::readsVariable)) {
-                    continue;
-                }
-                try (var store = ClusterStore.open(stores, cluster)) {
-                    var _ = store.repository().namedSigner();
+                for (StoreAddress address : remoteStoresOf(cluster)) {
+                    StoreProvider provider = Stores.provider(address);
+                    if (provider.usesVariables(address)
+                            && plan.variables().stream().anyMatch(provider::readsVariable)) {
+                        tryStore(asDaemon, cluster, address);
+                    }
                 }
             }
         }
+    }
+
+    private static void tryStore(StoreOpener stores, Cluster cluster, StoreAddress address)
+            throws IOException {
+        boolean primary = address.equals(cluster.backupStore());
+        try (var store =
+                ClusterStore.open(
+                        stores,
+                        cluster,
+                        primary ? StoreChoice.CONFIGURED : StoreChoice.of(address))) {
+            var _ = store.repository().namedSigner();
+        } catch (OperatorException failed) {
+            // The daemon works while its secondary store is down.
+            if (primary || failed.code() != ErrorCode.STORE_UNREACHABLE) {
+                throw failed;
+            }
+        }
+    }
+
+    /// Returns the new text of the credentials file.
+    private String credentials(Plan plan) throws IOException {
+        Path file = plan.credentialsFile();
+        return UnitFiles.credentials(
+                Files.exists(file) ? Files.readAllLines(file) : List.of(), valuesOf(plan));
     }
 
     private static OperatorException refusal(Failure failure, String cause, Remedy remedy) {
@@ -325,10 +358,7 @@ public final class DaemonInstaller {
     public void install(Plan plan, Duration timeout) throws IOException, InterruptedException {
         if (!plan.variables().isEmpty()) {
             var file = plan.credentialsFile();
-            var text =
-                    UnitFiles.credentials(
-                            Files.exists(file) ? Files.readAllLines(file) : List.of(),
-                            valuesOf(plan));
+            String text = credentials(plan);
             Files.createDirectories(file.resolveSibling(""));
             DurableFiles.replace(file, text.getBytes(UTF_8));
         }

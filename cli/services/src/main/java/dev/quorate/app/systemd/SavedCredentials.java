@@ -57,7 +57,10 @@ public final class SavedCredentials implements StoreOpener {
     }
 
     private Optional<SavedVariables> savedFor(StoreAddress address, StoreSettings settings) {
-        if (!address.isRemote() || !Files.isReadable(file) || !installed.getAsBoolean()) {
+        if (settings.saved().isPresent()
+                || !address.isRemote()
+                || !Files.isReadable(file)
+                || !installed.getAsBoolean()) {
             return Optional.empty();
         }
         try {

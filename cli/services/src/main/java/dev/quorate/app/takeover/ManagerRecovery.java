@@ -429,7 +429,7 @@ public final class ManagerRecovery {
         return plan.outdated(
                 "the escrow",
                 Remedy.check(
-                        "look for a newer escrow.age in the secondary store or among the bucket's"
+                        "look for a newer escrow.age in the secondary store or among the store's"
                                 + " versions, and check who can write to the store"));
     }
 

@@ -51,6 +51,7 @@ import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
 
 /// Builds the SDK's client for one container, with one source of credentials. There is no chain: a
 /// source that fails is reported, and no machine asks a metadata service unless it is told to.
@@ -67,6 +68,11 @@ record AzureConnection(
         Duration attemptTimeout) {
     /// A newer SDK defaults to a version that some regions and Azurite do not have yet.
     private static final BlobServiceVersion API_VERSION = BlobServiceVersion.V2024_11_04;
+
+    /// The Blob domains of Azure's clouds, and this machine.
+    private static final Pattern TRUSTED_HOST =
+            Pattern.compile(
+                    ".+\\.blob\\.(core\\.(windows\\.net|usgovcloudapi\\.net|chinacloudapi\\.cn)|storage\\.azure\\.net)|localhost|127\\.0\\.0\\.1");
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration RETRY_PAUSE_FIRST = Duration.ofMillis(200);
@@ -129,6 +135,14 @@ record AzureConnection(
     }
 
     private BlobContainerClient build() {
+        // A token is valid for several accounts, so the requests would succeed in the wrong one.
+        Optional<String> served = ConnectionString.accountIn(address.serviceUrl().toString());
+        if (served.isPresent() && !served.get().equals(address.account())) {
+            throw invalid(
+                    "the endpoint %s is not that of the account %s"
+                            .formatted(address.serviceUrl(), address.account()),
+                    "correct the store's address or its endpoint");
+        }
         var retries =
                 new RequestRetryOptions(
                         RetryPolicyType.EXPONENTIAL,
@@ -187,8 +201,8 @@ record AzureConnection(
             }
             case KEY -> builder.credential(sharedKey(variables.get(KEY).orElseThrow()));
             case SAS -> builder.credential(sas(variables.get(SAS).orElseThrow()));
-            case TOKEN_FILE -> builder.credential(workloadIdentity());
-            default -> builder.credential(managedIdentity());
+            case TOKEN_FILE -> addIdentity(builder, workloadIdentity());
+            default -> addIdentity(builder, managedIdentity());
         }
     }
 
@@ -209,14 +223,32 @@ record AzureConnection(
                     origin() + " has no valid SAS",
                     "use only the query of the SAS URL, in quotes: 'sv=...&sig=...'");
         }
-        // Unlike a key, the SAS itself is sent.
+        requireTrustedEndpoint();
+        return new AzureSasCredential(token);
+    }
+
+    private void addIdentity(BlobServiceClientBuilder builder, TokenCredential identity) {
+        requireTrustedEndpoint();
+        builder.credential(identity);
+    }
+
+    /// Unlike a key, a SAS and a token are sent, and whoever receives them can use them. The
+    /// endpoint may come from a spec or a kit that another machine has written.
+    private void requireTrustedEndpoint() {
+        URI url = address.serviceUrl();
         if (address.isRemotePlaintext()) {
             throw invalid(
-                    "cannot send the SAS in %s to %s without TLS"
-                            .formatted(origin(), address.serviceUrl()),
+                    "cannot send the credentials in %s to %s without TLS".formatted(origin(), url),
                     "use an https:// endpoint");
         }
-        return new AzureSasCredential(token);
+        boolean named = variables.endpointFor(address.account()).equals(Optional.of(url));
+        if (!named && !TRUSTED_HOST.matcher(Urls.host(url)).matches()) {
+            throw invalid(
+                    "cannot send the credentials in %s to %s, which is not in a domain of Azure"
+                            .formatted(origin(), url),
+                    "if you trust that server, set %s to its URL"
+                            .formatted(AzureVariables.ENDPOINT));
+        }
     }
 
     private TokenCredential workloadIdentity() {

@@ -25,6 +25,8 @@ import com.google.common.util.concurrent.SimpleTimeLimiter;
 import com.google.common.util.concurrent.TimeLimiter;
 import com.google.common.util.concurrent.UncheckedExecutionException;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.ThreadFailure;
 import dev.quorate.Waiting;
 import dev.quorate.backup.store.PutCondition;
@@ -72,6 +74,13 @@ final class AzureContainer {
     private static final TimeLimiter LIMITER =
             SimpleTimeLimiter.create(Executors.newVirtualThreadPerTaskExecutor());
 
+    private static final HttpHeaderName HIERARCHICAL =
+            HttpHeaderName.fromString("x-ms-is-hns-enabled");
+
+    /// Only a blob in a hierarchical namespace has this header.
+    private static final HttpHeaderName RESOURCE_TYPE =
+            HttpHeaderName.fromString("x-ms-resource-type");
+
     /// The responses to a write that the caller can handle.
     enum Write {
         DONE,
@@ -105,8 +114,8 @@ final class AzureContainer {
         return blobName.substring(prefix.length());
     }
 
-    /// Returns the headers of Get Account Information, or those of its denial: not every role may
-    /// send it, and the next request reports wrong credentials.
+    /// Returns the headers of Get Account Information, or those of its refusal. Not every identity
+    /// may send it, and Azure has answered tokens with 404. The next request reports a real fault.
     HttpHeaders accountHeaders() throws IOException {
         return call(
                 Request.READ,
@@ -118,7 +127,7 @@ final class AzureContainer {
                                 .getAccountInfoWithResponse(null, Context.NONE)
                                 .getHeaders();
                     } catch (BlobStorageException failed) {
-                        if (failed.getStatusCode() != 403) {
+                        if (failed.getStatusCode() / 100 != 4) {
                             throw failed;
                         }
                         return failed.getResponse().getHeaders();
@@ -127,16 +136,18 @@ final class AzureContainer {
     }
 
     /// Returns empty if the blob does not exist, and fails if its container does not.
-    Optional<Response<BlobProperties>> properties(String name) throws IOException {
+    Optional<BlobProperties> properties(String name) throws IOException {
         return call(
                 Request.READ,
                 name,
                 0,
                 container -> {
                     try {
-                        return Optional.of(
+                        Response<BlobProperties> found =
                                 blob(container, name)
-                                        .getPropertiesWithResponse(null, null, Context.NONE));
+                                        .getPropertiesWithResponse(null, null, Context.NONE);
+                        requireFlatNamespace(found.getHeaders());
+                        return Optional.of(found.getValue());
                     } catch (BlobStorageException failed) {
                         requireCode(failed, BlobErrorCode.BLOB_NOT_FOUND);
                         return Optional.empty();
@@ -174,7 +185,8 @@ final class AzureContainer {
                         if (etag != null
                                 && Set.of("ConditionNotMet", "BlobNotFound").contains(code)) {
                             throw new IOException(
-                                    "%s was replaced during the download".formatted(name));
+                                    "%s was replaced or deleted during the download"
+                                            .formatted(name));
                         }
                         if (code.equals("BlobNotFound")) {
                             throw new NoSuchFileException(prefix + name);
@@ -185,8 +197,8 @@ final class AzureContainer {
                 });
     }
 
-    private static Range range(BlobDownloadContentResponse response, long offset)
-            throws IOException {
+    private Range range(BlobDownloadContentResponse response, long offset) throws IOException {
+        requireFlatNamespace(response.getHeaders());
         byte[] bytes = response.getValue().toBytes();
         String range = String.valueOf(response.getHeaders().getValue(HttpHeaderName.CONTENT_RANGE));
         String expected = "bytes %d-%d/".formatted(offset, offset + bytes.length - 1);
@@ -323,6 +335,21 @@ final class AzureContainer {
                                 .filter(item -> Boolean.TRUE.equals(item.isPrefix()))
                                 .map(item -> relative(item.getName()).replaceFirst("/$", ""))
                                 .toList());
+    }
+
+    /// A hierarchical namespace lists its directories as blobs, in another order, and has no
+    /// versions.
+    void requireFlatNamespace(HttpHeaders headers) {
+        if (Boolean.parseBoolean(headers.getValue(HIERARCHICAL))
+                || headers.getValue(RESOURCE_TYPE) != null) {
+            throw ErrorCode.CONFIG_INVALID.error(
+                    "cannot use %s: the account has a hierarchical namespace (Data Lake Storage), which Quorate does not support"
+                            .formatted(address),
+                    "No backup was changed.",
+                    Remedy.check(
+                            "use a storage account without a hierarchical namespace; copy existing"
+                                    + " backups there with azcopy"));
+        }
     }
 
     private BlockBlobClient blob(BlobContainerClient container, String name) {

@@ -78,6 +78,9 @@ record AzureFailures(
     OperatorException of(RuntimeException failed) {
         List<Throwable> causes = Throwables.getCausalChain(failed);
         for (Throwable cause : causes) {
+            if (cause instanceof OperatorException known) {
+                return known;
+            }
             if (cause instanceof BlobStorageException response) {
                 return ofResponse(response);
             }
@@ -150,8 +153,8 @@ record AzureFailures(
                             answer,
                             Remedy.check(
                                     request == Request.DELETE
-                                            ? "wait until the protection has ended; pruning then"
-                                                    + " deletes the blob"
+                                            ? "wait until the protection has ended, and run the"
+                                                    + " command again"
                                             : "use a container with version-level immutability,"
                                                   + " because a container-level policy forbids"
                                                   + " every replacement; see docs/guide/azure.md"));

@@ -2,12 +2,8 @@ package dev.quorate.backup.store.azure;
 
 import com.azure.core.http.HttpHeaderName;
 import com.azure.core.http.HttpHeaders;
-import com.azure.core.http.rest.Response;
 import com.azure.storage.blob.models.BlobItem;
-import com.azure.storage.blob.models.BlobProperties;
 
-import dev.quorate.ErrorCode;
-import dev.quorate.Remedy;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.DatedBytes;
 import dev.quorate.backup.store.KeyPrefix;
@@ -46,13 +42,6 @@ import java.util.stream.Stream;
 /// A backup store in a container of Azure Blob Storage. Each object is a block blob.
 final class AzureStore implements BackupStore {
     private static final int PAGE_KEYS = 1000;
-
-    private static final HttpHeaderName HIERARCHICAL =
-            HttpHeaderName.fromString("x-ms-is-hns-enabled");
-
-    /// Only a blob in a hierarchical namespace has this header.
-    private static final HttpHeaderName RESOURCE_TYPE =
-            HttpHeaderName.fromString("x-ms-resource-type");
 
     private final AzureAddress address;
     private final StoreSettings settings;
@@ -189,14 +178,11 @@ final class AzureStore implements BackupStore {
     @Override
     public Optional<StoredObject> find(ObjectKey key) throws IOException {
         checkAccount();
-        Optional<Response<BlobProperties>> found = container.properties(key.text());
-        if (found.isEmpty()) {
-            return Optional.empty();
-        }
-        requireFlatNamespace(found.get().getHeaders());
-        BlobProperties blob = found.get().getValue();
-        return Optional.of(
-                new StoredObject(key, blob.getBlobSize(), blob.getLastModified().toInstant()));
+        return container
+                .properties(key.text())
+                .map(blob ->
+                        new StoredObject(
+                                key, blob.getBlobSize(), blob.getLastModified().toInstant()));
     }
 
     @Override
@@ -212,27 +198,12 @@ final class AzureStore implements BackupStore {
         }
         Instant asked = Instant.now();
         HttpHeaders headers = container.accountHeaders();
-        requireFlatNamespace(headers);
+        container.requireFlatNamespace(headers);
         clockAhead =
                 Optional.ofNullable(headers.getValue(HttpHeaderName.DATE))
                         .flatMap(ServerClock::parse)
                         .map(theirs -> ServerClock.ahead(asked, Instant.now(), theirs));
         accountChecked = true;
-    }
-
-    /// A hierarchical namespace lists its directories as blobs, in another order, and has no
-    /// versions.
-    private void requireFlatNamespace(HttpHeaders headers) {
-        if (Boolean.parseBoolean(headers.getValue(HIERARCHICAL))
-                || headers.getValue(RESOURCE_TYPE) != null) {
-            throw ErrorCode.CONFIG_INVALID.error(
-                    "cannot use %s: the account has a hierarchical namespace (Data Lake Storage), which Quorate does not support"
-                            .formatted(address),
-                    "No backup was changed.",
-                    Remedy.check(
-                            "use a storage account without a hierarchical namespace; copy existing"
-                                    + " backups there with azcopy"));
-        }
     }
 
     @Override

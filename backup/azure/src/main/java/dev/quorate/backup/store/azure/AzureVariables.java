@@ -78,7 +78,9 @@ record AzureVariables(Map<String, String> values) {
     private Optional<String> accountOf(String name) {
         return switch (name) {
             case CONNECTION_STRING -> connectionString().flatMap(ConnectionString::account);
-            case KEY, SAS, ENDPOINT -> get(ACCOUNT);
+            case KEY, SAS -> get(ACCOUNT);
+            case ENDPOINT ->
+                    get(ENDPOINT).flatMap(ConnectionString::accountIn).or(() -> get(ACCOUNT));
             default -> Optional.empty();
         };
     }
@@ -128,28 +130,23 @@ record AzureVariables(Map<String, String> values) {
         }
     }
 
-    /// Returns the saved variables that must not stay beside these. New credentials replace all
-    /// others, except those for another account.
+    /// Returns the saved variables that would hide the credentials in these: a source that takes
+    /// precedence for the same account, and the account of an earlier key.
     Set<String> replacedIn(AzureVariables saved) {
-        List<String> sources = SOURCES.stream().filter(this::isSource).toList();
-        if (sources.isEmpty()) {
-            return Set.of();
-        }
-        var replaced = new HashSet<>(NAMES);
-        if (saved.isForAnotherAccount(CONNECTION_STRING, this, sources)) {
-            replaced.remove(CONNECTION_STRING);
-        }
-        if (sources.equals(List.of(CONNECTION_STRING))
-                && saved.isForAnotherAccount(KEY, this, sources)) {
-            replaced.retainAll(Set.of(CONNECTION_STRING));
+        var replaced = new HashSet<String>();
+        for (String added : SOURCES.stream().filter(this::isSource).toList()) {
+            for (String preferred : SOURCES.subList(0, SOURCES.indexOf(added))) {
+                if (saved.accountOf(preferred)
+                        .map(account -> applies(added, account))
+                        .orElse(true)) {
+                    replaced.add(preferred);
+                }
+            }
+            if (added.equals(KEY) || added.equals(SAS)) {
+                replaced.add(ACCOUNT);
+            }
         }
         return replaced;
-    }
-
-    private boolean isForAnotherAccount(String name, AzureVariables added, List<String> sources) {
-        Optional<String> account = accountOf(name);
-        return account.isPresent()
-                && sources.stream().noneMatch(source -> added.applies(source, account.get()));
     }
 
     /// Removes every key and signature of these variables from a text.

@@ -3,10 +3,19 @@ package dev.quorate.backup.store.azure;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /// The fields of a storage account's connection string. The SDK's own parser is not public, and
 /// Quorate must know the account and the endpoint before it connects.
 final class ConnectionString {
+    private static final String ACCOUNT = "[a-z0-9]{3,24}";
+
+    private static final Pattern ENDPOINT =
+            Pattern.compile(
+                    "https?://(?:(%1$s)\\.(?:\\w+\\.)?blob\\.[^/]+|[^/]+/(%1$s))/?"
+                            .formatted(ACCOUNT));
+
     private final Map<String, String> fields;
 
     private ConnectionString(Map<String, String> fields) {
@@ -29,18 +38,20 @@ final class ConnectionString {
         return Optional.ofNullable(fields.get(name));
     }
 
-    /// A string with a SAS names its account only in the endpoint: in the host, or in the path of
-    /// an emulator.
+    /// A string with a SAS names its account only in the endpoint.
     Optional<String> account() {
-        Optional<String> inEndpoint =
-                field("BlobEndpoint")
-                        .map(url ->
-                                url.replaceFirst(
-                                        "https?://(?:([^./]+)\\.(?:\\w+\\.)?blob\\..*|[^/]+/([^/]+)/?)",
-                                        "$1$2"));
         return field("AccountName")
-                .or(() -> inEndpoint)
-                .filter(name -> name.matches("[a-z0-9]{3,24}"));
+                .filter(name -> name.matches(ACCOUNT))
+                .or(() -> field("BlobEndpoint").flatMap(ConnectionString::accountIn));
+    }
+
+    /// Returns the account that an endpoint names in its host, or in the path of an emulator.
+    static Optional<String> accountIn(String endpoint) {
+        Matcher url = ENDPOINT.matcher(endpoint);
+        if (!url.matches()) {
+            return Optional.empty();
+        }
+        return Optional.of(url.group(1) != null ? url.group(1) : url.group(2));
     }
 
     Optional<String> endpoint() {

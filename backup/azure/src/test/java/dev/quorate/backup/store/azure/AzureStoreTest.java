@@ -15,11 +15,14 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
+import dev.quorate.backup.store.PutResult;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.manager.spec.value.AzureAddress;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -95,11 +98,11 @@ class AzureStoreTest {
     }
 
     @Test
-    void recognizesAHierarchicalNamespaceByABlobIfTheAccountIsDenied() {
+    void recognizesAHierarchicalNamespaceByABlobIfTheAccountIsRefused() {
         AzureStore store =
                 storeAt(exchange -> {
                     if (asksForAccount(exchange)) {
-                        fail(exchange, 403, "AuthorizationPermissionMismatch", "Not authorized.");
+                        fail(exchange, 404, "ResourceNotFound", "No such resource.");
                     } else {
                         succeed(exchange, "x-ms-resource-type", "file");
                     }
@@ -138,6 +141,46 @@ class AzureStoreTest {
                         "409 BlobImmutableDueToPolicy (The blob is immutable");
         assertThat(replacing.remedy().text()).contains("version-level immutability");
         assertThat(deleting.remedy().text()).contains("wait until the protection has ended");
+    }
+
+    /// Azure may end a page early, even before its first blob.
+    @Test
+    void continuesAListingAfterAnEmptyPage() throws IOException {
+        String blob =
+                "<Blob><Name>etcd/prod/a</Name><Properties><Last-Modified>Mon, 04 Jan 2027 10:00:00"
+                    + " GMT</Last-Modified><Content-Length>7</Content-Length></Properties></Blob>";
+        AzureStore store =
+                storeAt(exchange -> {
+                    boolean first = !exchange.getRequestURI().getQuery().contains("marker=");
+                    byte[] page =
+                            "<EnumerationResults><Blobs>%s</Blobs><NextMarker>%s</NextMarker></EnumerationResults>"
+                                    .formatted(first ? "" : blob, first ? "2" : "")
+                                    .getBytes(UTF_8);
+                    try (exchange) {
+                        exchange.getResponseHeaders().add("Content-Type", "application/xml");
+                        exchange.sendResponseHeaders(200, page.length);
+                        exchange.getResponseBody().write(page);
+                    }
+                });
+
+        assertThat(store.list("prod/").map(object -> object.key().text()))
+                .containsExactly("prod/a");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"412, ConditionNotMet", "409, BlobImmutableDueToPolicy"})
+    void createOnlyWriteFindsTheExistingBlob(int status, String code) throws Exception {
+        AzureStore store =
+                storeAt(exchange -> {
+                    if (exchange.getRequestMethod().equals("PUT")) {
+                        fail(exchange, status, code, "Refused.");
+                    } else {
+                        succeed(exchange, "Last-Modified", "Mon, 04 Jan 2027 10:00:00 GMT");
+                    }
+                });
+
+        assertThat(store.put(KEY, ObjectSource.of(new byte[1]), PutCondition.IF_ABSENT))
+                .isInstanceOf(PutResult.AlreadyExists.class);
     }
 
     @Test

@@ -71,6 +71,7 @@ class AzureVariablesTest {
                     CS=AccountName=other;BlobEndpoint=http://azurite:10000/other         | none
                     STORAGE_SERVICE_ENDPOINT=https://acme.blob.example.com               | https://acme.blob.example.com
                     STORAGE_SERVICE_ENDPOINT=https://x.example.com STORAGE_ACCOUNT=other | none
+                    STORAGE_SERVICE_ENDPOINT=https://other.blob.core.windows.net/         | none
                     """)
     void findsTheEndpointOfTheAccount(String assignments, String endpoint) {
         assertThat(
@@ -86,13 +87,14 @@ class AzureVariablesTest {
             delimiter = '|',
             textBlock =
                     """
-                    CS=AccountName=acme                   | STORAGE_KEY=new                        | 0
-                    STORAGE_KEY=old                       | STORAGE_SAS_TOKEN=new                  | 0
-                    STORAGE_KEY=old STORAGE_ACCOUNT=acme  | TOKEN_CREDENTIALS=ManagedIdentityCredential | 0
-                    CS=AccountName=acme                   | STORAGE_KEY=new STORAGE_ACCOUNT=other  | 1
-                    STORAGE_KEY=old STORAGE_ACCOUNT=acme  | CS=AccountName=other                   | 2
-                    STORAGE_KEY=old                       | STORAGE_ACCOUNT=acme                   | 1
-                    STORAGE_KEY=old                       | TOKEN_CREDENTIALS=dev                  | 1
+                    CS=AccountName=acme                  | STORAGE_KEY=new                       | 0
+                    STORAGE_KEY=old                      | STORAGE_SAS_TOKEN=new                 | 0
+                    STORAGE_KEY=old STORAGE_ACCOUNT=acme | STORAGE_SAS_TOKEN=new                 | 0
+                    STORAGE_KEY=old                      | CLIENT_ID=c                           | 0
+                    CS=AccountName=acme                  | STORAGE_KEY=new STORAGE_ACCOUNT=other | 1
+                    STORAGE_KEY=old                      | CS=AccountName=other                  | 1
+                    CLIENT_ID=c                          | CS=AccountName=other                  | 1
+                    STORAGE_KEY=old                      | TOKEN_CREDENTIALS=dev                 | 1
                     """)
     void newCredentialsReplaceTheSavedOnesOfTheirAccount(String saved, String added, int kept) {
         var names = new HashSet<>(environment(saved).keySet());
@@ -146,6 +148,9 @@ class AzureVariablesTest {
                     """
                     http://acme.blob.example.com  | STORAGE_SAS_TOKEN=sv=1&sig=a | without TLS
                     http://127.0.0.1:1/acme       | CLIENT_ID=c                  | requires https
+                    https://acme.blob.example.com | CLIENT_ID=c                  | not in a domain of Azure
+                    https://acme.blob.example.com | STORAGE_SAS_TOKEN=sv=1&sig=a | not in a domain of Azure
+                    https://other.blob.core.windows.net | CLIENT_ID=c            | not that of the account acme
                     https://example.com/acme      | STORAGE_KEY=YQ==             | cannot use the endpoint
                     """)
     void refusesAnEndpointThatTheCredentialsMustNotReach(
@@ -158,6 +163,20 @@ class AzureVariablesTest {
                                 .client())
                 .isInstanceOf(OperatorException.class)
                 .hasMessageContaining(problem);
+    }
+
+    @Test
+    void sendsASasToAnEndpointThatTheVariablesName() {
+        String url = "https://acme.blob.example.com";
+        Map<String, String> variables =
+                environment("STORAGE_SAS_TOKEN=sv=1&sig=a STORAGE_SERVICE_ENDPOINT=" + url);
+
+        assertThat(
+                        AzureConnection.of(
+                                        ACME.at(URI.create(url)), StoreSettings.DEFAULT, variables)
+                                .client()
+                                .getAccountUrl())
+                .isEqualTo(url);
     }
 
     @Test

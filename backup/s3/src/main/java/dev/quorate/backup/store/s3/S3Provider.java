@@ -86,6 +86,11 @@ public final class S3Provider implements StoreProvider {
     }
 
     @Override
+    public boolean usesVariables(StoreAddress address) {
+        return ((S3Address) address).options().profile().isEmpty();
+    }
+
+    @Override
     public Set<String> replacedVariables(Map<String, String> saved, Map<String, String> added) {
         return added.containsKey("AWS_ACCESS_KEY_ID") ? Set.of(SESSION_TOKEN) : Set.of();
     }

@@ -78,6 +78,9 @@ public final class StoreAddressParser {
     static final String EXPECTED =
             "use " + String.join(" or ", SCHEMES.stream().map(Scheme::example).toList());
 
+    private static final Pattern SECRET =
+            Pattern.compile("(?i)AccountKey=|SharedAccessSignature=|[?&]sig=");
+
     private static final Pattern PERCENT_ENCODED = Pattern.compile("%[0-9A-Fa-f]{2}");
 
     private StoreAddressParser() {}
@@ -118,12 +121,12 @@ public final class StoreAddressParser {
 
     static StoreAddress address(Map<String, String> settings) {
         String text = textOf(settings);
-        // No error may repeat the signature of a pasted URL.
-        if (text.contains("?") && text.contains("sig=")) {
+        // The other errors repeat the address.
+        if (SECRET.matcher(text).find()) {
             throw invalid(
-                    "the store address contains a SAS",
-                    "use azure://ACCOUNT/CONTAINER/PREFIX, and set the SAS in"
-                            + " AZURE_STORAGE_SAS_TOKEN");
+                    "the store address contains a key or a SAS",
+                    "use azure://ACCOUNT/CONTAINER/PREFIX, and set the credentials in"
+                            + " AZURE_STORAGE_CONNECTION_STRING or AZURE_STORAGE_SAS_TOKEN");
         }
         if (hasControlCharacter(text) || !text.equals(text.strip())) {
             throw invalid(

@@ -158,7 +158,9 @@ class StoreAddressTest {
     @Test
     void rejectsAPastedSasWithoutEchoingIt() {
         assertThatThrownBy(() -> StoreAddress.parse("azure://acme/backups?sv=1&sig=hunter2"))
-                .hasMessageContaining("contains a SAS")
+                .hasMessageContaining("contains a key or a SAS")
+                .hasMessageNotContaining("hunter2");
+        assertThatThrownBy(() -> StoreAddress.parse("AccountName=acme;AccountKey=hunter2"))
                 .hasMessageNotContaining("hunter2");
         assertThatThrownBy(() -> azure("https://acme.blob.core.windows.net/?sig=hunter2"))
                 .hasMessageNotContaining("hunter2");
