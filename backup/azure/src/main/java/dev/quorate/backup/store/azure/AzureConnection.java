@@ -155,7 +155,7 @@ record AzureConnection(
                 new BlobServiceClientBuilder()
                         .serviceVersion(API_VERSION)
                         .retryOptions(retries)
-                        .httpClient(httpClient(proxy()));
+                        .httpClient(httpClient(address.serviceUrl()));
         BlobContainerClient client;
         try {
             builder.endpoint(address.serviceUrl().toString());
@@ -267,7 +267,7 @@ record AzureConnection(
                 // The authority is the operator's choice, and the public cloud may be unreachable.
                 .disableInstanceDiscovery()
                 .retryPolicy(tokenRetries())
-                .httpClient(httpClient(proxyFor(URI.create(authority))))
+                .httpClient(httpClient(URI.create(authority)))
                 .build();
     }
 
@@ -279,11 +279,11 @@ record AzureConnection(
                     "set %s or %s, or unset the secret to use a managed identity"
                             .formatted(KEY, SAS));
         }
-        // The metadata service refuses requests through a proxy.
+        // The metadata service has no TLS, and refuses requests through a proxy.
         var builder =
                 new ManagedIdentityCredentialBuilder()
                         .retryPolicy(tokenRetries())
-                        .httpClient(httpClient(Optional.empty()));
+                        .httpClient(forSdk(direct()));
         variables.get(CLIENT).ifPresent(builder::clientId);
         return builder.build();
     }
@@ -294,16 +294,26 @@ record AzureConnection(
         return new RetryPolicy(new FixedDelay(1, Duration.ofSeconds(1)));
     }
 
-    private HttpClient httpClient(Optional<Proxy> proxy) {
-        java.net.http.HttpClient.Builder jdk =
-                java.net.http.HttpClient.newBuilder()
-                        .proxy(java.net.http.HttpClient.Builder.NO_PROXY);
-        try {
-            jdk.sslContext(Tls.systemContext());
-        } catch (IOException unreadable) {
-            throw new UncheckedIOException(unreadable);
+    private static java.net.http.HttpClient.Builder direct() {
+        return java.net.http.HttpClient.newBuilder()
+                .proxy(java.net.http.HttpClient.Builder.NO_PROXY);
+    }
+
+    private HttpClient httpClient(URI server) {
+        java.net.http.HttpClient.Builder jdk = direct();
+        // A machine without CAs can still use plain HTTP.
+        if ("https".equals(server.getScheme())) {
+            try {
+                jdk.sslContext(Tls.systemContext());
+            } catch (IOException unreadable) {
+                throw new UncheckedIOException(unreadable);
+            }
         }
-        proxy.ifPresent(chosen -> connectThrough(chosen, jdk));
+        proxyFor(server).ifPresent(proxy -> connectThrough(proxy, jdk));
+        return forSdk(jdk);
+    }
+
+    private HttpClient forSdk(java.net.http.HttpClient.Builder jdk) {
         // An empty configuration keeps the SDK from choosing a proxy by its own rules.
         Configuration none =
                 new ConfigurationBuilder(_ -> Map.of(), _ -> Map.of(), _ -> Map.of()).build();
