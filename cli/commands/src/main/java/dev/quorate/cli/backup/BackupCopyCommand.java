@@ -75,7 +75,7 @@ public final class BackupCopyCommand extends RepositoryCommand {
     @Option(
             names = "--to-azure-endpoint",
             paramLabel = "URL",
-            description = "Experimental. Blob service for --to.")
+            description = "Blob service for --to.")
     private @Nullable String azureEndpoint;
 
     @Mixin YesOption yes;

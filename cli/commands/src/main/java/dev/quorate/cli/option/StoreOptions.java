@@ -106,7 +106,7 @@ public final class StoreOptions {
             names = "--azure-endpoint",
             paramLabel = "URL",
             description =
-                    "Experimental. URL of the account's Blob service for --store, outside Azure's"
+                    "URL of the account's Blob service for --store, outside Azure's"
                             + " public cloud.")
     @Nullable String azureEndpoint;
 

@@ -106,9 +106,7 @@ record AzureFailures(
                             Remedy.check(
                                             "check the container's name; Quorate does not create"
                                                     + " containers")
-                                    .or(
-                                            az("container create")
-                                                    .with("--name", address().container())));
+                                    .or(az("container create", "--name", address().container())));
             case "AuthenticationFailed",
                     "InvalidAuthenticationInfo",
                     "NoAuthenticationInformation",
@@ -125,8 +123,8 @@ record AzureFailures(
                     refused(
                             "it has a lease",
                             answer,
-                            az("blob lease break")
-                                    .with(
+                            az(
+                                            "blob lease break",
                                             "--container-name",
                                             address().container(),
                                             "--blob-name",
@@ -138,8 +136,8 @@ record AzureFailures(
                     refused(
                             "it has snapshots",
                             answer,
-                            az("blob delete")
-                                    .with(
+                            az(
+                                            "blob delete",
                                             "--container-name",
                                             address().container(),
                                             "--name",
@@ -222,8 +220,9 @@ record AzureFailures(
                         "rehydrates the cluster's blobs, which takes hours and has a fee"));
     }
 
-    private Remedy az(String command) {
-        return Remedy.shell("az storage %s %s".formatted(command, accountOptions()));
+    private Remedy az(String command, String... arguments) {
+        return Remedy.shell("az storage %s %s".formatted(command, accountOptions()))
+                .withAll(List.of(arguments));
     }
 
     private String accountOptions() {
