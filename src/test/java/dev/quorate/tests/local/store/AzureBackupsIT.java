@@ -110,7 +110,7 @@ class AzureBackupsIT {
                                     .asString())
                     .isEqualTo("unknown");
             assertThat(shell.run("doctor").out())
-                    .containsPattern("container acmebackups/primary +unknown");
+                    .containsPattern("container acmebackups/primary +NOTE +unknown");
             assertThat(daemon.errors()).doesNotContain(AzuriteServer.KEY, "WARN", "ERROR");
             manager.remove();
         }

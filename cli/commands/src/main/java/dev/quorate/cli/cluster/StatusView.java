@@ -146,7 +146,7 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                                                 status.name(),
                                                 copy.currentAsOf().isPresent()
                                                         ? Text.age(copy.lagSeconds()) + " behind"
-                                                        : "no complete copy yet")));
+                                                        : "no complete copy recorded")));
         boolean hasCopy = recovery.secondary().flatMap(SecondaryReport::currentAsOf).isPresent();
         String proviso = "";
         if (status.has(Reason.STORE_UNREACHABLE)) {

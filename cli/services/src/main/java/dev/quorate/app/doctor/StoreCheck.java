@@ -56,9 +56,12 @@ final class StoreCheck {
             if (found.level() == StoreProtection.Level.LOCKED) {
                 return CheckResult.ok(name, found.text(), EXPECTED);
             }
+            // No setting of such a store could end a warning.
+            boolean unknowable =
+                    found.level() == StoreProtection.Level.UNKNOWN && !address.canReadVersions();
             return new CheckResult(
                     name,
-                    CheckStatus.WARNING,
+                    unknowable ? CheckStatus.NOTE : CheckStatus.WARNING,
                     found.text(),
                     EXPECTED,
                     found.level() == StoreProtection.Level.UNKNOWN

@@ -106,7 +106,9 @@ record AzureFailures(
                             Remedy.check(
                                             "check the container's name; Quorate does not create"
                                                     + " containers")
-                                    .or(az("container create", "--name", address().container())));
+                                    .or(
+                                            az("container create", "--name", address().container())
+                                                    .comment("create it")));
             case "AuthenticationFailed",
                     "InvalidAuthenticationInfo",
                     "NoAuthenticationInformation",
@@ -186,10 +188,20 @@ record AzureFailures(
 
     /// @param advice has a placeholder for the credentials
     private OperatorException rejected(String answer, String advice) {
+        Remedy remedy = Remedy.check(advice.formatted(connection.origin()));
+        if (List.of(AzureVariables.KEY, AzureVariables.SAS).contains(connection.source())) {
+            remedy =
+                    remedy.then(
+                            Remedy.check(
+                                    "if it is for another account, also set %s for the account %s"
+                                            .formatted(
+                                                    AzureVariables.CONNECTION_STRING,
+                                                    address().account())));
+        }
         return error(
                 ErrorCode.STORE_LOGIN_FAILED,
                 "%s rejected the credentials: %s".formatted(server(), answer),
-                Remedy.check(advice.formatted(connection.origin())));
+                remedy);
     }
 
     private OperatorException refused(String cause, String answer, Remedy remedy) {
