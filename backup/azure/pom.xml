@@ -59,12 +59,5 @@
             <groupId>com.microsoft.azure</groupId>
             <artifactId>msal4j</artifactId>
         </dependency>
-
-        <dependency>
-            <groupId>dev.quorate</groupId>
-            <artifactId>quorate-backup-core</artifactId>
-            <type>test-jar</type>
-            <scope>test</scope>
-        </dependency>
     </dependencies>
 </project>

@@ -232,8 +232,8 @@ record AzureConnection(
         builder.credential(identity);
     }
 
-    /// Unlike a key, a SAS and a token are sent, and whoever receives them can use them. The
-    /// endpoint may come from a spec or a kit that another machine has written.
+    /// Unlike a key, a SAS and a token are sent, and the server can reuse them. The endpoint may
+    /// come from a spec or a kit that another machine has written.
     private void requireTrustedEndpoint() {
         URI url = address.serviceUrl();
         if (address.isRemotePlaintext()) {

@@ -105,21 +105,6 @@ public record AzureAddress(String account, String container, String prefix, Opti
         return Optional.of(new Bucket(account + "/" + container, endpoint));
     }
 
-    @Override
-    public StoreAddress writingAs(StoreAddress earlier) {
-        return this;
-    }
-
-    @Override
-    public StoreAddress fromAnotherMachine(FileCopier copier) {
-        return this;
-    }
-
-    @Override
-    public Optional<Instant> time() {
-        return Optional.empty();
-    }
-
     /// Azure records no time for a deletion, so a past listing would have pruned backups and
     /// released holds again.
     @Override

@@ -101,14 +101,20 @@ public sealed interface StoreAddress permits StoreAddress.Directory, S3Address, 
     }
 
     /// Takes the omitted settings for new objects from an earlier address of the same bucket.
-    StoreAddress writingAs(StoreAddress earlier);
+    default StoreAddress writingAs(StoreAddress earlier) {
+        return this;
+    }
 
     /// Returns the address with which this machine reaches a remote store that another machine has
     /// configured. It refers to no file and no credentials of that machine.
-    StoreAddress fromAnotherMachine(FileCopier copier) throws InterruptedException;
+    default StoreAddress fromAnotherMachine(FileCopier copier) throws InterruptedException {
+        return this;
+    }
 
     /// Returns the time as of which the store is read. Such a store is read-only.
-    Optional<Instant> time();
+    default Optional<Instant> time() {
+        return Optional.empty();
+    }
 
     /// Returns whether [#asOf] accepts a time.
     default boolean canReadVersions() {
@@ -166,21 +172,6 @@ public sealed interface StoreAddress permits StoreAddress.Directory, S3Address, 
         @Override
         public boolean isRemotePlaintext() {
             return false;
-        }
-
-        @Override
-        public StoreAddress writingAs(StoreAddress earlier) {
-            return this;
-        }
-
-        @Override
-        public StoreAddress fromAnotherMachine(FileCopier copier) {
-            return this;
-        }
-
-        @Override
-        public Optional<Instant> time() {
-            return Optional.empty();
         }
 
         @Override
