@@ -49,13 +49,13 @@
         <awaitility.version>4.4.1</awaitility.version>
         <jazzer.version>0.30.0</jazzer.version>
         <awssdk.version>2.61.7</awssdk.version>
-        <azure-blob.version>12.37.2</azure-blob.version>
-        <azure-http.version>1.1.7</azure-http.version>
+        <azure-blob.version>12.37.3</azure-blob.version>
+        <azure-http.version>1.4.0</azure-http.version>
         <azure-identity.version>1.19.0</azure-identity.version>
-        <!-- The versions that those three depend on. -->
-        <azure-core.version>1.61.0</azure-core.version>
-        <azure-storage-common.version>12.36.2</azure-storage-common.version>
-        <msal4j.version>1.26.0</msal4j.version>
+        <!-- Those three depend on these. -->
+        <azure-core.version>1.62.0</azure-core.version>
+        <azure-storage-common.version>12.36.3</azure-storage-common.version>
+        <msal4j.version>1.26.1</msal4j.version>
         <bouncycastle.version>1.87</bouncycastle.version>
         <commons-compress.version>1.28.0</commons-compress.version>
         <errorprone.version>2.50.0</errorprone.version>
@@ -716,12 +716,12 @@
                 <plugin>
                     <groupId>org.apache.maven.plugins</groupId>
                     <artifactId>maven-resources-plugin</artifactId>
-                    <version>3.3.1</version>
+                    <version>3.5.0</version>
                 </plugin>
                 <plugin>
                     <groupId>org.apache.maven.plugins</groupId>
                     <artifactId>maven-compiler-plugin</artifactId>
-                    <version>3.15.0</version>
+                    <version>3.16.0</version>
                     <configuration>
                         <parameters>true</parameters>
                         <showWarnings>true</showWarnings>
@@ -788,7 +788,7 @@
                 <plugin>
                     <groupId>org.apache.maven.plugins</groupId>
                     <artifactId>maven-jar-plugin</artifactId>
-                    <version>3.5.0</version>
+                    <version>3.5.1</version>
                     <configuration>
                         <!-- The launcher compiles no tests, but Maven still needs the test jars, even if they are empty. -->
                         <skip>false</skip>
@@ -797,7 +797,7 @@
                 <plugin>
                     <groupId>org.apache.maven.plugins</groupId>
                     <artifactId>maven-install-plugin</artifactId>
-                    <version>3.1.4</version>
+                    <version>3.2.0</version>
                 </plugin>
                 <plugin>
                     <groupId>org.apache.maven.plugins</groupId>
@@ -830,7 +830,7 @@
                 <plugin>
                     <groupId>org.codehaus.mojo</groupId>
                     <artifactId>exec-maven-plugin</artifactId>
-                    <version>3.5.1</version>
+                    <version>3.6.4</version>
                 </plugin>
                 <plugin>
                     <groupId>org.codehaus.mojo</groupId>
@@ -854,7 +854,7 @@
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-enforcer-plugin</artifactId>
-                <version>3.6.3</version>
+                <version>3.7.0</version>
                 <executions>
                     <execution>
                         <goals>
