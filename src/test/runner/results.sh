@@ -201,11 +201,16 @@ check_parts() {
     for part; do
         [ ! -s "$part/problems" ] || problems+=("$(<"$part/problems")")
         [ -e "$part/problems" ] || problems+=("The part in $part did not finish.")
-        [ "$(<"$part/commit")" = "$(commit)" ] || problems+=("The part in $part ran on $(<"$part/commit"), not on $(commit).")
+        accepts_commit "$(<"$part/commit")" || problems+=("The part in $part ran on $(<"$part/commit"), not on $(commit).")
     done
     difference=$(comm -3 <(all_classes) <(cat "${@/%//classes}" | sort) | tr -d '\t' | uniq)
     [ -z "$difference" ] || problems+=("These classes were not in exactly one part, so a part is missing or was given twice:"$'\n'"$difference")
     # A class whose tests all belong to the tier explore has no result.
     missing=$(find "$@" -maxdepth 1 -name tier -exec cat {} + | sort -u | without_results)
     [ -z "$missing" ] || problems+=("These classes have no result:"$'\n'"$missing")
+}
+
+# Succeeds if a part that ran on the commit $1 may be in the report of this one.
+accepts_commit() {
+    [ "$1" = "$(commit)" ] || { [ -n "$earlier_commits" ] && git merge-base --is-ancestor "$1" HEAD 2>/dev/null; }
 }

@@ -174,6 +174,33 @@ class TestRunnerTest {
     }
 
     @Test
+    void partOfAnEarlierCommitIsCombinedOnlyOnRequest() throws Exception {
+        String commit =
+                "git -c user.name=test -c user.email=test@example.com commit -q --allow-empty -m"
+                        + " change";
+        String earlier =
+                shell("git init -q && %s && git rev-parse --short=12 HEAD".formatted(commit))
+                        .expect(0)
+                        .out()
+                        .strip();
+        write("src/test/suites", "certs 2 a\ncli 1 b\nlocal.repair 3 c\n");
+        run("part 1/2").expect(0);
+        String later = shell(commit + " && git rev-parse --short=12 HEAD").expect(0).out().strip();
+        run("part 2/2").expect(0);
+
+        assertThat(run("combine target/tests/part-*").expect(1).out())
+                .contains("ran on " + earlier);
+        run("combine --earlier-commits target/tests/part-*").expect(0);
+
+        assertThat(checkout.resolve("docs/reports/full.md"))
+                .content()
+                .contains("part 1/2 of " + earlier, "part 2/2 of " + later);
+        shell("git reset -q --hard HEAD~").expect(0);
+        assertThat(run("combine --earlier-commits target/tests/part-*").expect(1).out())
+                .contains("ran on " + later);
+    }
+
+    @Test
     void combinedReportFailsIfAPartHasNoResults() throws Exception {
         write("src/test/suites", "certs 2 a\ncli 1 b\nlocal.repair 3 c\n");
         run("part 1/2").expect(0);
