@@ -1,5 +1,6 @@
 package dev.quorate.tests.support.hosts;
 
+import dev.quorate.app.BuildVersion;
 import dev.quorate.tests.support.Directories;
 
 import java.io.IOException;
@@ -39,11 +40,21 @@ public final class Artifacts {
 
     /// Returns a Debian package that is not compressed, and thus quick to build and install.
     public static Path debianPackage() throws IOException {
-        var directory =
+        return debianPackage("deb", VERSION);
+    }
+
+    /// Like [#debianPackage()], but with the project's version, which is above that of each
+    /// release.
+    public static Path upgradePackage() throws IOException {
+        return debianPackage("deb-upgrade", BuildVersion.read());
+    }
+
+    private static Path debianPackage(String name, String version) throws IOException {
+        Path directory =
                 buildOnce(
-                        "deb",
+                        name,
                         output ->
-                                script("build").succeed(JAR, VERSION, output.toString(), "--fast"));
+                                script("build").succeed(JAR, version, output.toString(), "--fast"));
         try (var files = Files.list(directory)) {
             return files.findFirst().orElseThrow();
         }
