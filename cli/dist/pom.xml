@@ -78,6 +78,9 @@
                                         <exclude>META-INF/*.RSA</exclude>
                                         <exclude>META-INF/*.EC</exclude>
                                         <exclude>**/module-info.class</exclude>
+                                        <!-- The JDK would construct Bouncy Castle's two providers in every
+                                             process that uses TLS. No code finds them by name. -->
+                                        <exclude>META-INF/services/java.security.Provider</exclude>
                                     </excludes>
                                 </filter>
                             </filters>

@@ -17,6 +17,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
 import java.util.stream.Stream;
 
 /// Tests `bin/quorate` in a checkout and in a package.
@@ -46,6 +48,16 @@ class LauncherIT {
                 Files.createSymbolicLink(
                         packaged.resolve("lib").resolve(jar.getFileName()), jar.toRealPath());
             }
+        }
+    }
+
+    /// The JDK would construct each registered provider in every process that uses TLS.
+    @Test
+    void jarRegistersNoSecurityProvider() throws IOException {
+        try (var jar = new JarFile(packaged.resolve("lib/quorate.jar").toFile())) {
+            assertThat(jar.stream().map(JarEntry::getName))
+                    .anyMatch(name -> name.startsWith("META-INF/services/dev.quorate"))
+                    .doesNotContain("META-INF/services/java.security.Provider");
         }
     }
 

@@ -5,27 +5,18 @@ import dev.quorate.Text;
 import dev.quorate.Waiting;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.etcd.proto.MaintenanceGrpc;
-import dev.quorate.manager.etcd.proto.SnapshotRequest;
-import dev.quorate.manager.etcd.proto.SnapshotResponse;
 
-import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.StatusException;
-import io.grpc.stub.BlockingClientCall;
-import io.grpc.stub.ClientCalls;
-
-import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.List;
 
-/// Reads a snapshot one message at a time on the caller's thread, so that a slow sink applies back
-/// pressure to etcd and memory use stays constant.
+/// Copies a snapshot to a sink on the caller's thread. [SnapshotCall] reads only a little ahead, so
+/// a slow sink applies back pressure to etcd and memory use stays constant.
 final class SnapshotStream {
     private static final String CALL = "snapshot";
 
@@ -55,37 +46,31 @@ final class SnapshotStream {
 
     private long copy(Channel channel, OutputStream sink)
             throws EtcdException, StatusException, InterruptedException {
-        var call =
-                ClientCalls.blockingV2ServerStreamingCall(
-                        channel,
-                        MaintenanceGrpc.getSnapshotMethod(),
-                        CallOptions.DEFAULT,
-                        SnapshotRequest.getDefaultInstance());
-        try {
+        try (var call = SnapshotCall.start(channel)) {
             return copy(call, sink);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        } finally {
-            // Stops etcd from sending more. Has no effect on a finished call.
-            call.cancel("snapshot canceled by the client", null);
         }
     }
 
     /// Copies the snapshot to the sink, and returns its size in bytes. Only non-empty messages
     /// reset the idle deadline. Time spent in the sink does not count toward it.
-    private long copy(BlockingClientCall<?, SnapshotResponse> call, OutputStream sink)
+    private long copy(SnapshotCall call, OutputStream sink)
             throws EtcdException, IOException, InterruptedException, StatusException {
-        var written = 0L;
-        var remaining = Long.MAX_VALUE;
-        var idle = Deadline.after(idleDeadline);
-        for (var message = read(call, idle, written);
-                message != null;
-                message = read(call, idle, written)) {
-            remaining = message.getRemainingBytes();
-            var blob = message.getBlob();
-            if (!blob.isEmpty()) {
-                blob.writeTo(sink);
-                written += blob.size();
+        long written = 0;
+        long remaining = Long.MAX_VALUE;
+        Deadline idle = Deadline.after(idleDeadline);
+        while (!call.finished()) {
+            if (idle.expired()) {
+                throw stalled(written);
+            }
+            long before = written;
+            for (SnapshotCall.Chunk chunk : take(call)) {
+                sink.write(chunk.message(), chunk.offset(), chunk.length());
+                written += chunk.length();
+                remaining = chunk.remainingBytes();
+            }
+            if (written > before) {
                 idle = Deadline.after(idleDeadline);
             }
         }
@@ -98,24 +83,20 @@ final class SnapshotStream {
         return written;
     }
 
-    private @Nullable SnapshotResponse read(
-            BlockingClientCall<?, SnapshotResponse> call, Deadline idle, long written)
-            throws EtcdException, InterruptedException, StatusException {
-        var left = idle.remainingNanos();
+    private List<SnapshotCall.Chunk> take(SnapshotCall call)
+            throws InterruptedException, StatusException {
         try (var _ = Waiting.on("a snapshot from etcd at " + endpoint)) {
-            if (left > 0) {
-                return call.read(left, TimeUnit.NANOSECONDS);
-            }
-            throw new TimeoutException();
-        } catch (TimeoutException e) {
-            throw new EtcdException(
-                    EtcdException.Kind.DEADLINE,
-                    "%s: snapshot stalled: no data for %s after %s"
-                            .formatted(
-                                    endpoint,
-                                    Text.duration(idleDeadline),
-                                    Text.count(written, "byte")),
-                    e);
+            return call.take();
         }
+    }
+
+    private EtcdException stalled(long written) {
+        return new EtcdException(
+                EtcdException.Kind.DEADLINE,
+                "%s: snapshot stalled: no data for %s after %s"
+                        .formatted(
+                                endpoint,
+                                Text.duration(idleDeadline),
+                                Text.count(written, "byte")));
     }
 }

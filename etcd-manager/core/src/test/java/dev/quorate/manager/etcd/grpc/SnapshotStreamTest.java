@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 
+import dev.quorate.Deadline;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.proto.MaintenanceGrpc;
@@ -13,6 +14,7 @@ import dev.quorate.manager.etcd.proto.SnapshotResponse;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
+import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -31,6 +33,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /// Uses a fake server to produce failures that a real etcd cannot produce on demand.
@@ -146,6 +149,59 @@ class SnapshotStreamTest {
                 .isInstanceOf(EtcdException.class)
                 .hasMessageContaining("after 3");
         assertThat(cancelled.await(WAIT_SECONDS, TimeUnit.SECONDS)).isTrue();
+    }
+
+    /// The server sends whenever flow control allows it, and has no end.
+    @Test
+    void readsAheadOfABlockedSinkOnlyWithinItsBound() throws Exception {
+        SnapshotResponse chunk = message("x".repeat(32 << 10), 1);
+        var sent = new AtomicLong();
+        behavior =
+                responses ->
+                        responses.setOnReadyHandler(() -> {
+                            while (responses.isReady() && !responses.isCancelled()) {
+                                responses.onNext(chunk);
+                                sent.addAndGet(chunk.getBlob().size());
+                            }
+                        });
+        var blocked =
+                new OutputStream() {
+                    @Override
+                    public void write(int b) throws IOException {
+                        awaitStandstill(sent);
+                        throw new IOException("blocked");
+                    }
+                };
+
+        assertThatThrownBy(() -> copy(blocked)).hasMessage("blocked");
+
+        // One batch is with the sink and one is queued. HTTP/2's window has up to 8 MiB more.
+        assertThat(sent.get()).isBetween((long) SnapshotCall.QUEUED_BYTES_MAX, 16L << 20);
+    }
+
+    private static void awaitStandstill(AtomicLong sent) {
+        Deadline limit = Deadline.after(Duration.ofSeconds(WAIT_SECONDS));
+        long last = -1;
+        while (!limit.expired()
+                && (sent.get() < SnapshotCall.QUEUED_BYTES_MAX || sent.get() != last)) {
+            last = sent.get();
+            Deadline.park(Duration.ofMillis(300));
+        }
+    }
+
+    @Test
+    void writesTheDataThatPrecedesAnError() {
+        behavior =
+                responses -> {
+                    responses.onNext(message("abc", 2));
+                    responses.onError(Status.UNAVAILABLE.withDescription("stopping").asException());
+                };
+        var sink = new ByteArrayOutputStream();
+
+        assertThatThrownBy(() -> copy(sink))
+                .isInstanceOf(EtcdException.class)
+                .hasMessageContaining("stopping");
+        assertThat(sink).hasToString("abc");
     }
 
     @Test
