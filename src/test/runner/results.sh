@@ -195,7 +195,7 @@ suite_rows() {
         }' | sort
 }
 
-# Adds a problem unless the parts in the directories $@ are of one commit, have passed, and have each class exactly once.
+# Adds a problem unless the parts in the directories $@ are of an accepted commit, have passed, and have each class exactly once.
 check_parts() {
     local part difference missing
     for part; do

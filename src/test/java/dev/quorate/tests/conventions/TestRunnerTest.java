@@ -194,7 +194,7 @@ class TestRunnerTest {
 
         assertThat(checkout.resolve("docs/reports/full.md"))
                 .content()
-                .contains("part 1/2 of " + earlier, "part 2/2 of " + later);
+                .contains("part 1/2 of " + earlier, "part 2/2 of " + later, "combined on " + later);
         shell("git reset -q --hard HEAD~").expect(0);
         assertThat(run("combine --earlier-commits target/tests/part-*").expect(1).out())
                 .contains("ran on " + later);

@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 
 /// Upgrades the real package of the first release while its daemon protects a cluster, and goes
 /// back to it.
@@ -69,6 +70,7 @@ class ReleaseUpgradeIT {
 
             replacePackage(site, current, BuildVersion.read());
             long after = writeAndAwaitArchive(site, "after the upgrade");
+            assertArchiveContinues(site, after);
             assertProtected(site);
 
             assertKitRestores(site.newMachine(), before, "before the upgrade");
@@ -78,13 +80,19 @@ class ReleaseUpgradeIT {
 
             replacePackage(site, released, RELEASE);
             long back = writeAndAwaitArchive(site, "after the downgrade");
+            assertArchiveContinues(site, back);
             assertProtected(site);
             // The channel has worked all along.
             quorate(site.manager(), "daemon notify-test");
             assertThat(receiver.bodies("/hook")).isNotEmpty();
 
             assertKitRestores(site.manager(), after, "after the upgrade");
+            // This restore starts from a snapshot of the newer version.
+            assertKitRestores(site.manager(), back, "after the downgrade");
             assertKitRestores(site.newMachine(), back, "after the downgrade");
+            assertThat(List.of(after - before, back - after))
+                    .as("writes during each restart")
+                    .allMatch(writes -> writes > 5);
         }
     }
 
@@ -158,6 +166,15 @@ class ReleaseUpgradeIT {
         return revision;
     }
 
+    /// An archiver that had not resumed would have begun a second range of restorable revisions.
+    private static void assertArchiveContinues(Site site, long revision) {
+        JsonNode ranges =
+                json(quorate(site.manager(), "backup status -c prod -o json")).required("items");
+        assertThat(ranges).hasSize(1);
+        assertThat(ranges.at("/0/firstRevision").asLong()).isEqualTo(1);
+        assertThat(ranges.at("/0/lastRevision").asLong()).isGreaterThanOrEqualTo(revision);
+    }
+
     /// A gap, a damaged object or an outdated kit would each make a command exit with a warning.
     private static void assertProtected(Site site) {
         TestHost manager = site.manager();
@@ -170,6 +187,7 @@ class ReleaseUpgradeIT {
                 .contains("HEALTHY")
                 .doesNotContain("Warning");
         assertThat(site.receiver().bodies("/hook")).as("notifications").isEmpty();
+        // A notification waits for up to two minutes, but the log has its condition at once.
         assertThat(manager.succeed("journalctl -u quorate")).doesNotContain(" WARN ", " ERROR ");
     }
 
