@@ -322,7 +322,7 @@ class ArchitectureTest {
             textBlock =
                     """
                     # StoredInput limits each read, and tells an unreadable object from an outage.
-                    (Backup|Directory|Fenced|PastS3|S3)Store.open: StoredInput DirectoryStore FencedStore S3Store
+                    (Azure|Backup|Directory|Fenced|PastS3|S3)Store.open: StoredInput DirectoryStore FencedStore WriteCheck
                     (Backup|Directory|Fenced|PastS3|S3)Store.readDated: StoredInput FencedStore
                     # These check the key and the name, and drop the padding.
                     Pass.keep: DocumentScan SegmentFetcher

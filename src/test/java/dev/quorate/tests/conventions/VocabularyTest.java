@@ -34,7 +34,7 @@ class VocabularyTest {
     private static final Pattern QUALIFIED_TOKEN =
             Pattern.compile(
                     "(?i)\\b(fencing|cluster|API|server|bearer|session|account|authentication"
-                            + "|continuation) token");
+                            + "|access|continuation) token");
 
     @ParameterizedTest
     @ValueSource(

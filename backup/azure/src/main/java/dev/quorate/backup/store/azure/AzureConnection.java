@@ -78,8 +78,8 @@ record AzureConnection(
     private static final Duration RETRY_PAUSE_FIRST = Duration.ofMillis(200);
     private static final Duration RETRY_PAUSE_MAX = Duration.ofSeconds(10);
 
-    /// The SDK cannot close a client, and each one caches its token. The daemon opens its store for
-    /// every job, so the clients last as long as the process.
+    /// The SDK cannot close a client, and each one caches its access token. The daemon opens its
+    /// store for every job, so the clients last as long as the process.
     private static final Map<AzureConnection, BlobContainerClient> CLIENTS =
             new ConcurrentHashMap<>();
 
@@ -89,8 +89,10 @@ record AzureConnection(
     static AzureConnection of(
             AzureAddress address, StoreSettings settings, Map<String, String> environment) {
         var own = new AzureVariables(environment);
-        Optional<SavedVariables> saved =
-                settings.saved().filter(_ -> own.sourceFor(address.account()).isEmpty());
+        Optional<SavedVariables> saved = Optional.empty();
+        if (own.sourceFor(address.account()).isEmpty()) {
+            saved = settings.saved();
+        }
         AzureVariables variables = saved.map(file -> new AzureVariables(file.values())).orElse(own);
         String source =
                 variables

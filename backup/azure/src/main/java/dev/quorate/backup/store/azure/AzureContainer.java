@@ -115,7 +115,8 @@ final class AzureContainer {
     }
 
     /// Returns the headers of Get Account Information, or those of its refusal. Not every identity
-    /// may send it, and Azure has answered tokens with 404. The next request reports a real fault.
+    /// may send it, and Azure has answered access tokens with 404. The next request reports a real
+    /// fault.
     HttpHeaders accountHeaders() throws IOException {
         return call(
                 Request.READ,

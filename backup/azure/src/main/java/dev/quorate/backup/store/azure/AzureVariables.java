@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.manager.spec.value.AzureAddress;
+import dev.quorate.manager.spec.value.AzureAddressParser;
 
 import java.net.URI;
 import java.util.HashSet;
@@ -117,14 +118,15 @@ record AzureVariables(Map<String, String> values) {
                     .endpoint()
                     .map(url -> endpoint(url, CONNECTION_STRING));
         }
-        return get(ENDPOINT)
-                .filter(_ -> applies(ENDPOINT, account))
-                .map(url -> endpoint(url, ENDPOINT));
+        if (!applies(ENDPOINT, account)) {
+            return Optional.empty();
+        }
+        return get(ENDPOINT).map(url -> endpoint(url, ENDPOINT));
     }
 
     private static URI endpoint(String url, String variable) {
         try {
-            return AzureAddress.parseEndpoint(url);
+            return AzureAddressParser.endpoint(url);
         } catch (OperatorException refused) {
             throw refused.withProblem(variable + ": " + refused.problem());
         }

@@ -3,6 +3,7 @@ package dev.quorate.manager.spec.codec;
 import static dev.quorate.manager.spec.codec.ValueType.parsed;
 
 import dev.quorate.manager.spec.value.AzureAddress;
+import dev.quorate.manager.spec.value.AzureAddressParser;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.net.URI;
@@ -12,7 +13,7 @@ import java.util.Optional;
 final class AzureFormat {
     private static final ValueType<URI> ENDPOINT =
             parsed(
-                            AzureAddress::parseEndpoint,
+                            AzureAddressParser::endpoint,
                             "use a URL, for example https://ACCOUNT.blob.core.usgovcloudapi.net")
                     .pattern("^[Hh][Tt][Tt][Pp][Ss]?://");
 

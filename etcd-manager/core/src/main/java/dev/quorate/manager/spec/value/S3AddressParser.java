@@ -7,6 +7,7 @@ import dev.quorate.Text;
 
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.regex.Pattern;
 
 /// Parses and validates S3 addresses and their options.
@@ -82,13 +83,13 @@ public final class S3AddressParser {
         return text;
     }
 
-    static S3Address address(String text) {
+    static StoreAddress address(String text, Map<String, String> settings) {
         var rest = text.substring(SCHEME.length());
         var slash = rest.indexOf('/');
         var bucket = slash < 0 ? rest : rest.substring(0, slash);
         checkBucket(text, bucket);
         String prefix = StoreAddressParser.prefix(text, slash < 0 ? "" : rest.substring(slash + 1));
-        return new S3Address(bucket, prefix, S3Options.NONE);
+        return new S3Address(bucket, prefix, S3Options.fromSettings(settings));
     }
 
     private static void checkBucket(String text, String bucket) {

@@ -55,16 +55,14 @@ public final class StoreAddressParser {
                             "s3://bucket/prefix",
                             "S3",
                             "bucket",
-                            settings ->
-                                    S3AddressParser.address(textOf(settings))
-                                            .with(S3Options.fromSettings(settings))),
+                            settings -> S3AddressParser.address(textOf(settings), settings)),
                     new Scheme(
                             "azure",
                             "azure://",
                             "azure://account/container/prefix",
                             "Azure",
                             "container",
-                            settings -> AzureAddress.fromSettings(textOf(settings), settings)));
+                            settings -> AzureAddressParser.address(textOf(settings), settings)));
 
     private static final List<Scheme> SCHEMES =
             Stream.concat(Stream.of(FILE), REMOTE.stream()).toList();
