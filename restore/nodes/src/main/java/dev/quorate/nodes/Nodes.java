@@ -16,6 +16,7 @@ import dev.quorate.manager.node.NodeIdentity;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.KnownMembers;
+import dev.quorate.manager.observe.MemberUrls;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.Membership.Member;
@@ -311,24 +312,36 @@ public record Nodes(
         return List.copyOf(omitted.keySet());
     }
 
-    /// Returns the endpoints of vanished members that are on none of the hosts.
+    /// Returns the endpoints of vanished members that are on none of the hosts. A restore changes
+    /// the member IDs, so an endpoint at which a present member responds has not vanished.
     List<String> vanished() throws IOException {
-        return cluster.knownMembers().former(false).filter(url -> hostAt(url).isEmpty()).toList();
+        KnownMembers known = cluster.knownMembers();
+        List<String> inUse =
+                known.members().stream().flatMap(member -> member.endpoint().stream()).toList();
+        return known.former(false)
+                .filter(url -> !inUse.contains(url) && hostAt(url).isEmpty())
+                .toList();
     }
 
+    /// Returns the name of the host that a URL leads to. A loopback address leads to this machine.
     Optional<String> hostAt(String url) {
-        var address = Urls.host(URI.create(url));
-        return usable.stream()
-                .filter(node -> node.member().peerUrl().contains("//" + address + ":"))
-                .map(EtcdNode::name)
-                .findFirst()
-                .or(() ->
-                        hosts.stream()
-                                .filter(host ->
-                                        address.equalsIgnoreCase(host.address())
-                                                || address.equals("[" + host.address() + "]"))
-                                .map(HostSpec::name)
-                                .findFirst());
+        URI uri = URI.create(url);
+        String address = Urls.host(uri);
+        for (EtcdNode node : usable) {
+            if (node.member().peerUrl().contains("//" + address + ":")) {
+                return Optional.of(node.name());
+            }
+        }
+        for (HostSpec host : hosts) {
+            if (address.equalsIgnoreCase(host.address())
+                    || address.equals("[" + host.address() + "]")) {
+                return Optional.of(host.name());
+            }
+        }
+        if (MemberUrls.isLoopback(uri)) {
+            return hosts.stream().filter(HostSpec::local).map(HostSpec::name).findFirst();
+        }
+        return Optional.empty();
     }
 
     /// Finds the member of each node. This reads the IDs in the nodes' data.

@@ -505,6 +505,39 @@ class NodesTest {
     }
 
     @Test
+    void doesNotMissAMemberThatRespondsAtTheSameEndpointWithANewId() throws Exception {
+        String endpoint = "https://etcd.example.com:2379";
+        remember(
+                List.of(
+                        new KnownMembers.Member(
+                                new MemberId(1).toString(),
+                                "etcd1",
+                                List.of(peerUrl(1)),
+                                Optional.of(endpoint),
+                                Optional.empty())),
+                List.of(
+                        new KnownMembers.Former(
+                                endpoint, Instant.parse("2999-01-01T00:00:00Z"), false)));
+
+        assertThat(omitted(nodes(node(1)), voters(1))).isEmpty();
+    }
+
+    @Test
+    void findsALoopbackEndpointOnlyOnTheHostThatIsThisMachine() throws IOException {
+        String loopback = "https://127.0.0.1:2379";
+        assertThat(nodes().hostAt(loopback)).isEmpty();
+
+        cluster.close();
+        cluster =
+                adopt(
+                        "single",
+                        ", installation: kubeadm",
+                        "  hosts: [{name: cp1, address: 192.0.2.1, local: true}]");
+
+        assertThat(nodes().hostAt(loopback)).contains("cp1");
+    }
+
+    @Test
     void findsAnOmittedVoterInTheLastKnownMembersWhileEtcdIsDown() throws Exception {
         remember(List.of(known(1), known(4)), List.of());
 

@@ -168,6 +168,7 @@ class StartPagesIT {
             operator.follow(
                     page.with("REVISION --in", PageTrial.revision(reader) + " --in"),
                     "Roll back the whole cluster");
+            operator.run("quorate restore undo -c prod");
 
             kubernetes.reinstall(node);
             trial.prepare(node);

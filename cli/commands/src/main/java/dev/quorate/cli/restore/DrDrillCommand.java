@@ -122,12 +122,11 @@ public final class DrDrillCommand extends BaseCommand {
             var plan = service.plan(wanted, terminal);
             var point = plan.restore().point();
             terminal.note(
-                    "Restoring revision %d from backup %s into a scratch cluster (%s, etcd %s)"
+                    "Restoring revision %d from backup %s into a scratch cluster (%s)"
                             .formatted(
                                     point.revision(),
                                     point.chain().base().id(),
-                                    Text.count(members, "member"),
-                                    plan.version()));
+                                    Text.count(members, "member")));
             Duration planning = services().commandTime();
             var drill = service.run(plan, members, timeout, caller(), terminal);
             terminal.print(

@@ -63,6 +63,17 @@ public record Kubeconfig(
     public static Kubeconfig find(Selection wanted, Map<String, String> variables, String rights)
             throws IOException, InterruptedException {
         List<Path> files = wanted.file().map(List::of).orElseGet(() -> locate(variables));
+        if (!files.isEmpty() && Files.notExists(files.getFirst())) {
+            throw ErrorCode.CONFIG_INVALID.error(
+                    "cannot use the Kubernetes API: the kubeconfig %s does not exist"
+                            .formatted(files.getFirst()),
+                    Remedy.check(
+                            wanted.file().isPresent()
+                                    ? "correct the path, then run the same command again"
+                                    : "set KUBECONFIG, on a kubeadm node to"
+                                            + " /etc/kubernetes/admin.conf, then run the same"
+                                            + " command again"));
+        }
         if (!files.isEmpty()) {
             return wanted.context().isPresent()
                     ? KubeconfigReader.read(files, wanted.context().get())

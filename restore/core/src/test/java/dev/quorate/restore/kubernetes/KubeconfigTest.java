@@ -182,6 +182,18 @@ current-context: ignored
         }
     }
 
+    @Test
+    void saysHowToNameAKubeconfigIfThereIsNone() {
+        var unnamed = new Kubeconfig.Selection(Optional.empty(), Optional.empty());
+
+        assertThatThrownBy(() ->
+                        Kubeconfig.find(unnamed, Map.of("HOME", directory.toString()), "rbac"))
+                .hasMessageContaining(directory.resolve(".kube/config") + " does not exist")
+                .isInstanceOfSatisfying(
+                        OperatorException.class,
+                        error -> assertThat(error.remedy().text()).contains("set KUBECONFIG"));
+    }
+
     private Kubeconfig read(String server, String user) throws Exception {
         var text =
                 """
