@@ -16,7 +16,8 @@ import java.util.regex.Pattern;
 /// Types the commands of a [Guide] about the clusters `prod` and `new` on a terminal, and confirms
 /// each prompt. The test's log gets the transcript, from which the pages take their output.
 public final class PageReader {
-    private static final Pattern ASKS_FOR_THE_NAME = Pattern.compile("--in-place|recover-quorum");
+    private static final Pattern ASKS_FOR_THE_NAME =
+            Pattern.compile("--in-place|restore undo|recover-quorum");
 
     private final Function<String, CommandRun> shell;
     private String exports = "";
