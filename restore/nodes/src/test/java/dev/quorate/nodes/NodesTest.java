@@ -505,7 +505,7 @@ class NodesTest {
     }
 
     @Test
-    void doesNotMissAMemberThatRespondsAtTheSameEndpointWithANewId() throws Exception {
+    void doesNotMissAMemberThatRespondsAtTheSameEndpointWithAnotherId() throws Exception {
         String endpoint = "https://etcd.example.com:2379";
         remember(
                 List.of(
