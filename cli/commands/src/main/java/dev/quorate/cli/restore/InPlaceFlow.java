@@ -119,10 +119,17 @@ final class InPlaceFlow extends InPlaceOptions {
     }
 
     private static List<String> dataLoss(InPlaceResult.Recovered recovered) {
-        if (recovered.dataLoss().isEmpty()) {
-            return List.of("none: the complete logs of a majority were read after the stop");
+        if (!recovered.dataLoss().isEmpty()) {
+            return recovered.dataLoss();
         }
-        return recovered.dataLoss();
+        String none = "none: the complete logs of a majority were read after the stop";
+        if (recovered.mayHideEarlierLoss()) {
+            return List.of(
+                    none,
+                    "If members rejoined with empty disks before this command, etcd may have lost"
+                            + " writes then.");
+        }
+        return List.of(none);
     }
 
     private static List<String> lossLines(List<String> losses) {

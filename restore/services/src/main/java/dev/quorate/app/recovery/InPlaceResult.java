@@ -1,5 +1,6 @@
 package dev.quorate.app.recovery;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 
 import dev.quorate.Remedy;
@@ -47,5 +48,8 @@ public record InPlaceResult(
     /// @param source the name of the source that was restored
     /// @param dataLoss describes the acknowledged writes that are or may be lost. It is empty only
     ///   if the complete logs of a majority were read.
-    public record Recovered(String source, List<String> dataLoss) {}
+    /// @param mayHideEarlierLoss whether members can rejoin on empty disks under their old IDs.
+    ///   They can then elect one that lacks the last writes, and no log shows that afterwards.
+    public record Recovered(
+            String source, List<String> dataLoss, @JsonIgnore boolean mayHideEarlierLoss) {}
 }

@@ -183,7 +183,7 @@ public final class InPlaceRun {
                 if (confirmed.work().isPresent()) {
                     ReplacementWork work = confirmed.work().get();
                     planner.safeguards().requireNoNewFault(work, planner.view());
-                    recovered = begin(replacement, source, confirmed).recovered();
+                    recovered = begin(replacement, source, confirmed).recovered(handle);
                 }
                 return complete(
                         replacement, source, new Beginning(confirmed.planning(), recovered));

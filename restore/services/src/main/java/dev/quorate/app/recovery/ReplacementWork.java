@@ -1,8 +1,10 @@
 package dev.quorate.app.recovery;
 
 import dev.quorate.app.restore.RestoreService;
+import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.replace.DataReplacement;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.restore.RestorePlan;
@@ -44,11 +46,14 @@ public record ReplacementWork(
     }
 
     /// Returns the outcome, if this is a quorum recovery.
-    Optional<InPlaceResult.Recovered> recovered() {
+    Optional<InPlaceResult.Recovered> recovered(Cluster cluster) {
         if (request().kind() != Request.Kind.RECOVERY) {
             return Optional.empty();
         }
-        return Optional.of(new InPlaceResult.Recovered(sourceName(), withV2Loss(losses())));
+        boolean mayHideEarlierLoss = !cluster.can(Capability.GUARD_HISTORY);
+        return Optional.of(
+                new InPlaceResult.Recovered(
+                        sourceName(), withV2Loss(losses()), mayHideEarlierLoss));
     }
 
     List<String> withV2Loss(List<String> losses) {
