@@ -42,6 +42,21 @@ class PodSurvivorScenariosTest {
         });
     }
 
+    @Test
+    void statusSuggestsOnlyCommandsThatRunBesideAQuorum() throws IOException {
+        play(story -> {
+            blockAsSurvivor(story, 1);
+            story.deployment.pass(6);
+
+            assertThat(PodStory.status(story, 3))
+                    .containsSubsequence(
+                            "Next: quorate dr recover-quorum -c prod --from etcd-1 --dry-run",
+                            "quorate member start etcd-1");
+
+            story.run("dr recover-quorum --from etcd-1 --dry-run").expect(0);
+        });
+    }
+
     /// The other cluster has passed the survivor's index, and no longer lists its member.
     @Test
     void keepsASurvivorWhoseStopHookHasRemovedItFromTheEmptyCluster() throws IOException {

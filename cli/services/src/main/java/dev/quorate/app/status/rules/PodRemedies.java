@@ -89,7 +89,12 @@ record PodRemedies(ClusterFacts facts) {
             return recover();
         }
         if (pod.pod().survivor()) {
-            return recover().or(when("only if the other pods have the data to keep", repair(pod)));
+            // With quorum, the recovery runs only from a named member.
+            Remedy compare =
+                    command(Subcommand.DR_RECOVER_QUORUM)
+                            .with("--from", pod.name(), "--dry-run")
+                            .comment("compares the volumes, and changes nothing");
+            return compare.then(when("only if the other pods have the data to keep", repair(pod)));
         }
         return repair(pod);
     }
