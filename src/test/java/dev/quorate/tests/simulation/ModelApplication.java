@@ -16,7 +16,7 @@ import java.util.OptionalLong;
 /// Writes to the model's members, to one after the other.
 final class ModelApplication extends Application {
     private static final Duration WRITE_INTERVAL = Duration.ofMillis(700);
-    private static final int FIRST_WRITE = 0;
+    static final int FIRST_WRITE = 0;
     private static final int PROGRESS_SECONDS_MAX = 60;
 
     private final Deployment deployment;

@@ -34,6 +34,7 @@ final class RecoveryDay {
     private static final Pattern NO_LOSS = Pattern.compile("(?m)^Data loss +none:");
     private static final Pattern RESULT = Pattern.compile("Restored revision");
     private static final String AMBIGUOUS = "cannot tell which source has the data to keep";
+    private static final String EARLIER_LOSS = "etcd may have lost writes then";
     private static final int ATTEMPTS_MAX = 4;
 
     /// A recovery has stopped the old members and chosen its source within this many steps.
@@ -75,6 +76,10 @@ final class RecoveryDay {
 
     /// The hosts whose log was destroyed, or that the operator has given up.
     private final Set<Integer> lostLogs = new HashSet<>();
+
+    /// The writes that no log had when the last command began, although every member had a log of
+    /// the original cluster.
+    private Set<String> lostByEtcd = Set.of();
 
     private List<Integer> members = List.of();
     private long oldCluster;
@@ -130,7 +135,12 @@ final class RecoveryDay {
         if (last.err().contains(AMBIGUOUS) || needsTheOperatorsJudgment()) {
             return;
         }
+        if (command == Command.RECOVERY_FROM_MEMBER && hasNewMembers() && allHaveStartedEmpty()) {
+            // The operator has chosen the empty cluster, whose writes the client does not count.
+            return;
+        }
         takeNextBackupOfEmptyCluster();
+        deployment.application.audit().lostByEtcd(lostByEtcd);
         // This also checks that a confirmed plan has announced each lost write.
         story.day.recover();
         if (command == Command.RECOVERY) {
@@ -323,6 +333,7 @@ final class RecoveryDay {
             boolean onlyStopped =
                     !deployment.hasPods()
                             && open.stream().allMatch(each -> each.fault() == Fault.KILLED);
+            lostByEtcd = missingFromRefilledLogs();
             CommandRun run = story.run(line);
             if (losesState) {
                 losesState = false;
@@ -347,7 +358,9 @@ final class RecoveryDay {
                         .as("silence-is-not-failure: the cluster had quorum")
                         .doesNotContain("Type the cluster name");
             }
-            if (run.exitCode() == 0 || attempt == ATTEMPTS_MAX) {
+            boolean finished =
+                    run.exitCode() == 0 || run.err().contains("The restore has finished.");
+            if (finished || attempt == ATTEMPTS_MAX) {
                 return run;
             }
             if (run.err().contains("--override silent-members --reason REASON")) {
@@ -362,6 +375,22 @@ final class RecoveryDay {
                 deployment.pass(random.nextInt(4));
             }
         }
+    }
+
+    private Set<String> missingFromRefilledLogs() {
+        if (!deployment.adopted() || lostLogs.isEmpty()) {
+            return Set.of();
+        }
+        var missing = new HashSet<>(deployment.application.acknowledged().keySet());
+        for (int host : members) {
+            Set<String> logged = deployment.application.on(host).keySet();
+            if (!logged.contains(MemberFiles.key(ModelApplication.FIRST_WRITE))
+                    || hasNewMember(host)) {
+                return Set.of();
+            }
+            missing.removeAll(logged);
+        }
+        return missing;
     }
 
     private boolean onlyMinorityIsOff() {
@@ -401,9 +430,13 @@ final class RecoveryDay {
     /// Members that have all started empty soon pass the revision of these small backups. Only the
     /// next backup then shows that the history differs, because it compares hashes.
     private void takeNextBackupOfEmptyCluster() throws IOException, InterruptedException {
-        if (members.stream().allMatch(deployment.application::hasStartedEmpty)) {
+        if (allHaveStartedEmpty()) {
             story.run("backup now");
         }
+    }
+
+    private boolean allHaveStartedEmpty() {
+        return members.stream().allMatch(deployment.application::hasStartedEmpty);
     }
 
     private void checkReport(CommandRun recovery, boolean majorityLostBefore) {
@@ -412,6 +445,9 @@ final class RecoveryDay {
                     .as("false-report: no loss without a majority of the logs")
                     .isFalse();
             var acknowledged = new HashMap<>(deployment.application.acknowledged());
+            if (recovery.err().contains(EARLIER_LOSS)) {
+                acknowledged.keySet().removeAll(lostByEtcd);
+            }
             for (int host : Site.HOSTS) {
                 if (hasNewMember(host)) {
                     acknowledged.keySet().removeAll(deployment.application.on(host).keySet());

@@ -103,6 +103,12 @@ class RecoverySimulationTest {
         assertThat(failureOf(80_423, Kind.NODES)).isEmpty();
     }
 
+    /// With this seed, a survivor that is behind refills two emptied members between two commands.
+    @Test
+    void resultDoesNotDenyALossBeforeTheCommand() {
+        assertThat(failureOf(80_610, Kind.NODES)).isEmpty();
+    }
+
     /// With this seed, the manager loses its state after the swap, and the members then serve.
     @Test
     void restoreThatOnlyTheHostsKnowIsResumedInsteadOfUndone() {

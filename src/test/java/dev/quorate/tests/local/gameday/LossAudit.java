@@ -83,6 +83,13 @@ public final class LossAudit {
         var _ = unannounced(acknowledged, present);
     }
 
+    /// Records keys that etcd has lost without any command.
+    public void lostByEtcd(Set<String> keys) {
+        var all = new HashSet<>(lost);
+        all.addAll(keys);
+        lost = all;
+    }
+
     int lost() {
         return lost.size();
     }
