@@ -157,8 +157,10 @@ class TwoFaultsSimulationTest {
     }
 
     /// The log tells the operator that an adopted member has lost its data, and is not only
-    /// stopped.
+    /// stopped. A copy of the spec only prepares the step after it.
     private static boolean applies(String line) {
-        return !line.startsWith("quorate member logs") && !line.endsWith("# if etcd is stopped");
+        return !line.startsWith("quorate member logs")
+                && !line.startsWith("quorate cluster spec")
+                && !line.endsWith("# if etcd is stopped");
     }
 }

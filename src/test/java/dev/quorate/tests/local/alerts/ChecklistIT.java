@@ -76,7 +76,8 @@ class ChecklistIT {
                         quorate,
                         directory,
                         Map.of(
-                                "spec.backup.store: s3://BUCKET",
+                                "spec.backup.store: s3://BUCKET/PREFIX or"
+                                        + " azure://ACCOUNT/CONTAINER/PREFIX",
                                 "spec.backup: {store: 's3://%s', s3: {endpoint: '%s', pathStyle: true, profile: minio}}"
                                         .formatted(BUCKET, server.endpoint()),
                                 "--recovery-kit FILE",

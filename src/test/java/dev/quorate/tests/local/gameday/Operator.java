@@ -33,6 +33,8 @@ final class Operator {
     private static final Pattern WORD = Pattern.compile("(?:'[^']*'|[^\\s'])+");
     private static final Pattern PROMPT = Pattern.compile("\\[y/N]|Type the cluster name");
     private static final Pattern REPEAT = Pattern.compile("same command|command again");
+    private static final Pattern DAEMON_AT_WORK =
+            Pattern.compile("(?m)^Operation |; waiting: replacing ");
     private static final Pattern UNHEALTHY =
             Pattern.compile("(?m)^((?:prod-|etcd-?)\\d+) (?!.* healthy )");
 
@@ -104,8 +106,7 @@ final class Operator {
                 command = next.get();
                 continue;
             }
-            if (offered.isEmpty() && status && run.out().contains("\nOperation ")) {
-                // The daemon is at work.
+            if (offered.isEmpty() && status && DAEMON_AT_WORK.matcher(run.out()).find()) {
                 offered = List.of(STATUS);
             }
             if (offered.isEmpty()) {
