@@ -95,7 +95,7 @@ class SystemdRestoreIT extends SystemdScenario {
                 "/etc/etcd.env",
                 "ETCD_ELECTION_TIMEOUT=5000\nETCD_FEATURE_GATES=InitialCorruptCheck=true");
 
-        assertThat(run(LATEST + " --dry-run").expect(0).err())
+        assertThat(run(LATEST + " --dry-run -v").expect(0).err())
                 .contains("start 53s", "add about 50s to the outage");
 
         node(2).succeed("mv /root/etcd.env /etc/etcd.env");
