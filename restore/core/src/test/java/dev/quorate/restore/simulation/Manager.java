@@ -7,7 +7,6 @@ import dev.quorate.backup.archiver.BaseSnapshots.Base;
 import dev.quorate.backup.archiver.SteppedArchiver;
 import dev.quorate.backup.capture.SnapshotBackup;
 import dev.quorate.backup.catalog.Backup;
-import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
@@ -223,14 +222,14 @@ final class Manager {
     }
 
     /// Keeps the data of a cluster that was rolled back, as `backup accept-loss` does. Until then,
-    /// a prune is refused.
+    /// its backups are suspect.
     private void acceptRollbacks(SourceCluster site, BackupStore store)
             throws IOException, InterruptedException {
         VerifyingKey trusted = site.key().verifyingKey();
         var repository = BackupRepository.open(store, site.name()).trusting(trusted);
-        Catalog catalog = repository.catalog();
-        Optional<Backup> newest = catalog.awaitingAcceptance(trusted);
-        if (!catalog.undecided(trusted).isEmpty() && newest.isPresent()) {
+        Optional<Backup> newest =
+                repository.catalog().awaitingAcceptance(trusted).filter(Backup::lostHistory);
+        if (newest.isPresent()) {
             world.log("the operator accepts the loss");
             repository.record(
                     Suspicion.Acceptance.of(newest.get().manifest(), "test", world.instant()),
