@@ -68,7 +68,8 @@ class EncryptedInPlaceIT {
         quorate.succeed("backup", "now", "-c", "dev");
         assertThat(cluster.status().toString()).doesNotContain("has no backup");
         assertThat(quorate.run("cluster", "status", "dev").out())
-                .contains("snapshot at revision 2000000003");
+                .as("the recovery window, which includes the backup after the undo")
+                .containsIgnoringWhitespaces("any revision from", "except for 2 restores");
     }
 
     @Test

@@ -78,6 +78,7 @@ class PointInTimeIT {
         started.makeRandomChanges(seed, CHANGES, 6);
         started.manager.succeed("backup", "now", "-c", "dev");
         started.makeRandomChanges(seed + 1, CHANGES / 2, 6);
+        started.changeUntilSampled();
         started.awaitArchived(started.expectedStates.getLast().revision());
         return started;
     }

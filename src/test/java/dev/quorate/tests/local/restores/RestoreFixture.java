@@ -178,6 +178,25 @@ final class RestoreFixture implements AutoCloseable {
         }
     }
 
+    /// Writes until the archive has a HashKV sample of a new revision, and then records the
+    /// cluster's keys. A fast machine makes all other changes between two samples.
+    void changeUntilSampled() throws Exception {
+        long first = change("put", "sampled", "first");
+        await("a HashKV sample in the archive")
+                .atMost(DEADLINE)
+                .until(() -> {
+                    awaitArchived(change("put", "sampled", "next"));
+                    return hasSampleFrom(first);
+                });
+        expectedStates.add(new ExpectedState(change("put", "sampled", "last"), pairs(cluster)));
+    }
+
+    private boolean hasSampleFrom(long revision) throws IOException {
+        return archived().catalog().segments().stream()
+                .flatMap(entry -> entry.segment().samples().stream())
+                .anyMatch(sample -> sample.revision() >= revision);
+    }
+
     private static Endpoint endpoint(Cluster cluster) throws IOException {
         return Observer.endpoint(cluster.spec().hosts().getFirst());
     }

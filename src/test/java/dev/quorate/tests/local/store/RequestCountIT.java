@@ -41,6 +41,8 @@ class RequestCountIT {
             server.createBucket("backups");
             var cluster = OWNER.create("prod", 1, "3.6.16");
             var key = SigningKey.load(cluster.directory().resolve("pki/signer/key.pem"));
+            // After the generated history, the cluster's first backup would be suspect.
+            run(OWNER, proxy, "backup now");
             var bucket = new StoreAddress.Directory(root.resolve("s3/data/backups"));
             try (var files = Stores.open(bucket)) {
                 var start = Instant.now().truncatedTo(ChronoUnit.HOURS).minus(Duration.ofDays(15));
