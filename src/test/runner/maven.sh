@@ -31,15 +31,22 @@ account_time() {
 }
 
 # Prints a line for each module that is compiled or tested, for each integration test class, and for each failed
-# class. After a silent minute, it prints what is running. Fails if a class has started and not finished.
+# class. After a silent minute, it prints what is running.
 show_progress() {
-    local total=$1 finished=0 line module='' compiled='' shown_at=$SECONDS message class seconds wall busy
+    local total=$1 finished=0 piece partial='' line module='' compiled='' shown_at=$SECONDS message class seconds wall busy
     local -A running=() outcome=()
     local result='Tests run: ([0-9]+), Failures: [0-9]+, Errors: [0-9]+, Skipped: ([0-9]+)'
     mkdir -p "$reports"
     read_clocks
-    # An exit code above 128 means that the read has timed out.
-    while IFS= read -r -t 10 line || [ $? -gt 128 ]; do
+    while true; do
+        if IFS= read -r -t 10 piece; then
+            line=$partial$piece partial=
+        elif [ $? -gt 128 ]; then
+            # The read has timed out, possibly in the middle of a line.
+            line='' partial+=$piece
+        else
+            break
+        fi
         message=
         if [[ $line =~ \]\ Building\ Quorate:\ ([^ ]+) ]]; then
             module=${BASH_REMATCH[1]}
@@ -83,12 +90,11 @@ show_progress() {
             shown_at=$SECONDS
         fi
     done
-    [ ${#running[@]} = 0 ]
 }
 
 # Runs Maven for $1 test classes.
 maven() {
-    local total=$1 limit=() statuses=(0 0 0)
+    local total=$1 limit=() status=0
     shift
     if [ "$checks" = quick ]; then
         set -- -Dquick "$@"
@@ -99,14 +105,13 @@ maven() {
     # Tests must not inherit the checkout's lock, because a leftover process would then block "clean".
     {
         QUORATE_CACHE=$scratch/cache "${limit[@]}" mvn -B -Dstyle.color=never "$@" "${properties[@]}" </dev/null 2>&1 |
-            tee -a "$log" | show_progress "$total" || statuses=("${PIPESTATUS[@]}")
+            tee -a "$log" | show_progress "$total" || status=${PIPESTATUS[0]}
     } 9<&-
     if [ "$checks" = quick ] && has_new_classes; then
         touch "$UNCHECKED"
     fi
     touch "$BUILT"
-    [ "${statuses[0]}" = 0 ] || return "${statuses[0]}"
-    return "${statuses[2]}"
+    return "$status"
 }
 
 # Prints the first errors of Maven's last run.
@@ -114,6 +119,14 @@ maven_errors() {
     awk '/Scanning for projects/ {errors = ""; count = 0}
         /^\[ERROR\] .|^\[WARNING\] .*\.java:/ && count++ < 15 {errors = errors substr($0, 1, 300) "\n"}
         END {printf "%s", errors}' "$log"
+}
+
+# Prints the classes that have started and not finished in Maven's last run.
+unfinished_classes() {
+    awk '/Scanning for projects/ {split("", running)}
+        /\] Running dev\.quorate[A-Za-z0-9.]+$/ {running[$NF]++}
+        /Tests run: .* in dev\.quorate[A-Za-z0-9.]+$/ {running[$NF]--}
+        END {for (class in running) if (running[class] > 0) print class}' "$log"
 }
 
 has_new_classes() {
@@ -184,7 +197,7 @@ run_tier() {
 # Runs the tests of the tier $1 in the classes $2, with further options for Maven. The reports show failed tests.
 # This function fails only if the deadline has stopped Maven.
 run_tests() {
-    local tier=$1 classes=$2 units integration status=0
+    local tier=$1 classes=$2 units integration unfinished status=0
     shift 2
     units=$(unit_tests "$classes")
     integration=$(integration_tests "$classes")
@@ -199,7 +212,9 @@ run_tests() {
     maven "$(wc -w <<<"$classes")" verify "${options[@]}" "$@" || status=$?
     if [ "$status" = "$TIME_IS_UP" ]; then
         return 1
-    elif [ "$status" != 0 ]; then
-        problems+=("Maven did not run all tests:"$'\n'"$(maven_errors)")
+    fi
+    unfinished=$(unfinished_classes | sed 's/$/ has started and has no result./')
+    if [[ $status != 0 || -n $unfinished ]]; then
+        problems+=("Maven did not run all tests, and its exit code is $status:"$'\n'"$(maven_errors)"$'\n'"$unfinished")
     fi
 }

@@ -27,6 +27,7 @@ class TestRunnerTest {
     private static final String MAVEN =
             """
             echo "$*" >options
+            echo "[INFO] Scanning for projects..."
             for option; do
                 case $option in
                     -Dtests.reports=*) reports=${option#*=} ;;
@@ -46,6 +47,12 @@ class TestRunnerTest {
                     fails) failures=1 detail='<failure message="&#10;expected &quot;a&quot;"/>' ;;
                     skips) skipped=1 detail='<skipped message="no browser"/>' ;;
                     leaks) setsid sleep 600 >/dev/null 2>&1 & echo $! >leaked ;;
+                    # The script's read times out after 10 seconds.
+                    pauses)
+                        printf '[INFO] Tests run: 1, Failures: 0, '
+                        sleep 11
+                        echo "Errors: 0, Skipped: 0, Time elapsed: 11.1 s -- in $class"
+                        continue ;;
                     parameterized)
                         echo "[INFO] Running $class"
                         echo "[INFO] Tests run: 1, Failures: 0, Errors: 0, Skipped: 0, Time elapsed: 3.1 s -- in $class"
@@ -268,7 +275,15 @@ class TestRunnerTest {
     void failsIfAClassEndsWithoutAResult() throws Exception {
         write("KeyTest", "crashes");
 
-        assertThat(run("").expect(1).out()).contains("Maven did not run all tests");
+        assertThat(run("").expect(1).out())
+                .contains("Maven did not run all tests", "KeyTest has started and has no result");
+    }
+
+    @Test
+    void lineThatArrivesInTwoPiecesCounts() throws Exception {
+        write("JourneyIT", "pauses");
+
+        assertThat(run("").expect(0).out()).contains("[3/3] JourneyIT passed in 11s");
     }
 
     @Test
