@@ -282,10 +282,17 @@ final class CrashSweep {
 
     private boolean healed(JsonNode victim) {
         var status = status(healed);
-        return status.path("health").asString().equals("healthy")
+        return isHealthy(status)
                 && status.path("quorum").path("healthy").asInt(0) == 3
                 && !CreatedCluster.each(status, "id").contains(victim.path("id").asString())
                 && closed(healed);
+    }
+
+    /// The sweep runs the reconciler without a daemon, which status reports as a stopped daemon.
+    private static boolean isHealthy(JsonNode status) {
+        String health = status.path("health").asString();
+        List<String> reasons = status.path("conditions").findValuesAsString("reason");
+        return health.equals("healthy") || reasons.equals(List.of("DaemonStopped"));
     }
 
     /// Returns whether no operation is in progress.
@@ -343,9 +350,7 @@ final class CrashSweep {
                         .atMost(DEADLINE)
                         .pollInSameThread()
                         .pollDelay(Duration.ZERO)
-                        .until(
-                                () -> status(name),
-                                seen -> seen.path("health").asString().equals("healthy"));
+                        .until(() -> status(name), CrashSweep::isHealthy);
         assertThat(CreatedCluster.each(status, "role"))
                 .as(at)
                 .hasSize(voters)
