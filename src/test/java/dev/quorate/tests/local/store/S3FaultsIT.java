@@ -178,6 +178,23 @@ class S3FaultsIT {
         }
     }
 
+    /// The SDK's retry quota lasts for at most 100 retries, and only successful calls refill it.
+    @Test
+    void stillRetriesAfterALongOutage() throws Exception {
+        var source = ObjectSource.of(new byte[] {1});
+        try (var store = open()) {
+            injectFault(Integer.MAX_VALUE, S3FaultsIT::isWriteOfData, Action.DropResponse::new);
+            for (var call = 0; call < 60; call++) {
+                assertThatThrownBy(() -> store.put(KEY, source, PutCondition.IF_ABSENT))
+                        .hasMessageContaining("no valid response");
+            }
+            injectFault(1, S3FaultsIT::isWriteOfData, Action.DropResponse::new);
+
+            assertThat(store.put(KEY, source, PutCondition.IF_ABSENT))
+                    .isInstanceOf(PutResult.Stored.class);
+        }
+    }
+
     @Test
     void resumesTruncatedDownload() throws Exception {
         try (var store = open()) {

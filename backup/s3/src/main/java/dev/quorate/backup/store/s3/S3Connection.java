@@ -240,8 +240,7 @@ final class S3Connection implements AutoCloseable {
         var builder = ClientOverrideConfiguration.builder();
         if (settings.store().attempts() == 1) {
             // A server may close a connection without notice, as MinIO does after a 412. Only a
-            // retry
-            // would save the next request on that connection, so each request gets a new one.
+            // retry would save the next request on that connection, so each request gets a new one.
             builder.putHeader("Connection", "close");
         }
         return builder.defaultProfileName(settings.address().options().profile().orElse(null))
@@ -250,6 +249,10 @@ final class S3Connection implements AutoCloseable {
                 .retryStrategy(
                         AwsRetryStrategy.standardRetryStrategy().toBuilder()
                                 .maxAttempts(settings.store().attempts())
+                                // Only successful calls refill the SDK's retry quota. After an
+                                // outage has used it up, an upload that needs a retry, such as
+                                // one that gets a 412, would keep failing.
+                                .circuitBreakerEnabled(false)
                                 .build())
                 .build();
     }
