@@ -33,7 +33,8 @@ public record AdjustableClock(Path file) {
         Files.setLastModifiedTime(file, FileTime.from(ZERO_OFFSET.plus(ahead)));
     }
 
-    private Instant instant() {
+    /// Returns the time that the process sees.
+    public Instant instant() {
         try {
             var ahead = Duration.between(ZERO_OFFSET, Files.getLastModifiedTime(file).toInstant());
             return Instant.now().plus(ahead);

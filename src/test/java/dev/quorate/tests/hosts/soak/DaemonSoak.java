@@ -31,6 +31,9 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +49,7 @@ import java.util.concurrent.atomic.AtomicLong;
 class DaemonSoak {
     private static final int DAYS = Integer.getInteger("soak.days", 30);
     private static final Duration HOUR = Duration.ofSeconds(4);
+    private static final Duration HEARTBEAT_TIME = Duration.ofSeconds(2);
     private static final Duration DEADLINE = Duration.ofMinutes(3);
     private static final int WINDOW_DAYS = 3;
     private static final int KEYS = 500;
@@ -146,6 +150,7 @@ class DaemonSoak {
             }
         }
 
+        clock.set(Duration.ZERO);
         long last = acknowledged.get();
         for (var bucket : List.of("primary", "secondary")) {
             await("the last write in " + bucket)
@@ -202,7 +207,9 @@ class DaemonSoak {
                                     && ManagerState.open(QUORATE.stateRoot())
                                             .drillDirectories()
                                             .isEmpty());
-            clock.set(Duration.ofDays(day - DAYS).plusHours(hour));
+            if (hour % 2 == 0) {
+                jumpToNextSnapshot();
+            }
             if (hour == 3) {
                 injectFault(day);
             } else if (hour == 7) {
@@ -216,6 +223,15 @@ class DaemonSoak {
                 }
             }
         }
+    }
+
+    /// Sets the clock to shortly before the next even hour. After a jump, the archiver's heartbeat
+    /// is stale for a second. Thinning would keep a snapshot of that second, and the size of the
+    /// stores would depend on this race.
+    private void jumpToNextSnapshot() throws IOException {
+        var hour = clock.instant().atZone(ZoneOffset.UTC).truncatedTo(ChronoUnit.HOURS);
+        var due = hour.plusHours(2 - hour.getHour() % 2).toInstant();
+        clock.set(Duration.between(Instant.now(), due.minus(HEARTBEAT_TIME)));
     }
 
     private void injectFault(int day) throws IOException {
