@@ -8,6 +8,7 @@ import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -214,9 +215,24 @@ public final class FaultyProxy implements AutoCloseable {
             lines.add("Connection: close");
             var head = String.join(LINE_END, lines) + HEAD_END;
             server.getOutputStream().write(head.getBytes(StandardCharsets.ISO_8859_1));
-            server.getOutputStream().write(request.body().getBytes(StandardCharsets.ISO_8859_1));
-            server.getOutputStream().flush();
-            return server.getInputStream().readAllBytes();
+            // MinIO answers 412 without reading the body, and then resets the connection. The
+            // client
+            // must still get that answer.
+            try {
+                server.getOutputStream()
+                        .write(request.body().getBytes(StandardCharsets.ISO_8859_1));
+            } catch (SocketException _) {
+                // The answer has already arrived.
+            }
+            var answer = new ByteArrayOutputStream();
+            try {
+                server.getInputStream().transferTo(answer);
+            } catch (SocketException reset) {
+                if (answer.size() == 0) {
+                    throw reset;
+                }
+            }
+            return answer.toByteArray();
         }
     }
 
