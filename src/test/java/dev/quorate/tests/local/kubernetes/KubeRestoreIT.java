@@ -349,7 +349,8 @@ class KubeRestoreIT {
         assertThat(owned.at("/metadata/ownerReferences/1/name").asString()).isEqualTo("new");
         assertThat(owned.toString()).doesNotContain("owners-pending");
         assertThat(plane.kubectl("get", "-n", "single", "configmaps")).doesNotContain("other");
-        restore("service/none", "-n", "single").expectRefusal(8, "no deletion of service/none");
+        restore("service/none", "-n", "single").expectRefusal(5, "no deletion of service/none");
+        restore("namespace/single").expectRefusal(8, "no deletion of namespace/single");
     }
 
     @Test

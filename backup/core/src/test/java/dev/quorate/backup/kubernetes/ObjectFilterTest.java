@@ -19,6 +19,13 @@ class ObjectFilterTest {
         "deployment, deployments/other/web, false",
         "ing, ingress/shop/web, true",
         "networkpolicy, networkpolicies/shop/web, true",
+        "'cm,secret', secrets/shop/db, true",
+        "'cm,secret', configmaps/shop/settings, true",
+        "'cm,secret', deployments/shop/web, false",
+        "all, secrets/shop/db, true",
+        "'all,cm', example.com/widgets/shop/web, true",
+        "all, secrets/other/db, false",
+        "'role/a,b', 'roles/shop/a,b', true",
         "pod, podtemplates/shop/web, false",
         "services.serving.knative.dev, services/specs/shop/web, false",
         "service.serving.knative.dev, serving.knative.dev/services/shop/web, true",
@@ -29,6 +36,12 @@ class ObjectFilterTest {
                 ResourceKey.parse(("/registry/" + key).getBytes(StandardCharsets.UTF_8))
                         .orElseThrow();
         assertThat(ObjectFilter.parse(text, "shop").matches(parsed)).isEqualTo(matches);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "cm,", ",cm", "cm/", "/web", "cm,secret/db", "all/db"})
+    void refusesInvalidSelections(String text) {
+        assertThatIllegalArgumentException().isThrownBy(() -> ObjectFilter.parse(text, ""));
     }
 
     @ParameterizedTest

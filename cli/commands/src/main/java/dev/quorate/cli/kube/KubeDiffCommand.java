@@ -26,16 +26,13 @@ import java.util.Optional;
                 + " if a changed value is unreadable or has unknown fields."
         },
         footer = {
-            "  quorate kube diff -c prod -n shop --from-time now-1h",
+            "  quorate kube diff cm,secret -c prod -n shop --from-time now-1h",
             "  quorate kube diff deployment/web -c prod -n shop --from-revision 5120 --to-revision"
                     + " 5300",
             "  quorate kube diff --from-file monday.db --against-file tuesday.db"
         })
 public final class KubeDiffCommand extends ObjectCommand {
-    @Parameters(
-            paramLabel = "KIND[/NAME]",
-            arity = "0..1",
-            description = KIND_HELP + ", optionally with a name (default: all objects).")
+    @Parameters(paramLabel = "KINDS", arity = "0..1", description = KINDS_HELP)
     private @Nullable String objects;
 
     @ArgGroup(exclusive = true, multiplicity = "1")

@@ -30,11 +30,8 @@ import java.io.IOException;
                     + " encryption.yaml"
         })
 public final class KubeListCommand extends ObjectCommand {
-    @Parameters(
-            paramLabel = "KIND",
-            arity = "0..1",
-            description = KIND_HELP + " (default: all kinds).")
-    private @Nullable String kind;
+    @Parameters(paramLabel = "KINDS", arity = "0..1", description = KINDS_HELP)
+    private @Nullable String kinds;
 
     @Option(
             names = {"-l", "--selector"},
@@ -50,7 +47,7 @@ public final class KubeListCommand extends ObjectCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var labels = labels();
-        var service = service(kind, new ObjectPresenter(false, false));
+        var service = service(kinds, new ObjectPresenter(false, false));
         var report =
                 withKeys(
                         target(target),

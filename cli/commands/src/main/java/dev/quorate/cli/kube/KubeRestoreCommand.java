@@ -174,7 +174,7 @@ public final class KubeRestoreCommand extends BaseCommand {
         if (object == null && !namespace.isEmpty()) {
             return ObjectSelection.ofNamespace(unescaped(namespace));
         }
-        if (object == null || !object.matches("[^/]+/[^/]+")) {
+        if (object == null || !object.matches("[^/,]+/[^/]+")) {
             throw usageError(
                     "specify --namespace NAMESPACE or KIND/NAME, such as deployment/web -n shop");
         }

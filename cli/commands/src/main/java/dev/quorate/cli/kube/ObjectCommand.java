@@ -36,6 +36,10 @@ abstract class ObjectCommand extends BaseCommand {
     static final String KIND_HELP =
             "A kind as for kubectl, such as deployment, deploy or widgets.example.com";
 
+    static final String KINDS_HELP =
+            "Kinds as for kubectl, such as cm,secret or widgets.example.com, or one KIND/NAME"
+                    + " (default: all, which is every kind).";
+
     @Option(
             names = {"-n", "--namespace"},
             paramLabel = "NAMESPACE",
@@ -82,7 +86,7 @@ abstract class ObjectCommand extends BaseCommand {
         T read(S source) throws IOException, InterruptedException;
     }
 
-    /// @param objects `KIND[/NAME]`, or null for all objects
+    /// @param objects `KIND[,KIND...]` or `KIND/NAME`, or null for all objects
     final ObjectService service(@Nullable String objects, ObjectPresenter presenter)
             throws IOException {
         var file = spec.commandLine().getParseResult().matchedOption("--from-file");
@@ -102,10 +106,20 @@ abstract class ObjectCommand extends BaseCommand {
                 .objects(
                         storage.decoder(),
                         presenter,
-                        ObjectFilter.parse(
-                                objects == null ? "" : unescaped(objects),
-                                namespace == null ? "" : unescaped(namespace)),
+                        filter(objects),
                         Stream.concat(source.stream(), storage.arguments().stream()).toList());
+    }
+
+    private ObjectFilter filter(@Nullable String objects) {
+        String scope = namespace == null ? "" : unescaped(namespace);
+        if (objects == null) {
+            return ObjectFilter.allIn(scope);
+        }
+        try {
+            return ObjectFilter.parse(unescaped(objects), scope);
+        } catch (IllegalArgumentException malformed) {
+            throw usageError(String.valueOf(malformed.getMessage()));
+        }
     }
 
     /// Adds the saved encryption keys of the backups that are open.

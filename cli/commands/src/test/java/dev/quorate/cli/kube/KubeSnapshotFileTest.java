@@ -8,6 +8,8 @@ import dev.quorate.cli.Shell;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +42,8 @@ class KubeSnapshotFileTest {
         return SnapshotBuilder.empty()
                 .put(2, 0, GEAR.formatted("shop"), 2, 1, widget("shop", 12))
                 .put(3, 0, GEAR.formatted("lab"), 3, 1, widget("lab", 7))
-                .put(4, 0, "/registry/configmaps/shop/newer", 4, 1, newer);
+                .put(4, 0, "/registry/configmaps/shop/newer", 4, 1, newer)
+                .put(4, 1, "/registry/minions/a", 4, 1, "{\"kind\": \"Node\", \"metadata\": {}}");
     }
 
     private static String widget(String namespace, int teeth) {
@@ -122,6 +125,50 @@ class KubeSnapshotFileTest {
                         "--encryption-config",
                         "/no/such/file")
                 .expectRefusal(2, "/no/such/file: no such file");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = ';',
+            value = {
+                "cm,secret; db",
+                "secret,widgets.example.com; db gear",
+                "all; db gear",
+                "cm; ''",
+                "secret -n lab; ''"
+            })
+    void comparesTheListedKinds(String selection, String changed) {
+        var compared = run("kube diff %s --from-file %s --against-file %s -o json", selection);
+
+        assertThat(String.join(" ", compared.expect(0).json().findValuesAsString("name")))
+                .isEqualTo(changed);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = ';',
+            value = {
+                "configmpas; no object of kind \"configmpas\" exists",
+                "cm,secert; no object of kind \"secert\" exists",
+                "-n shpo; namespace \"shpo\" does not exist",
+                "cm/none; configmap/none does not exist",
+                "nodes -n shop; kind \"nodes\" is cluster-scoped",
+                "--etcd-prefix /tenant; no Kubernetes object exists"
+            })
+    void refusesSelectionThatDoesNotExist(String selection, String problem) {
+        run("kube diff %s --from-file %s --against-file %s", selection).expectRefusal(5, problem);
+        run("kube list %s --from-file %3$s", selection).expectRefusal(5, problem);
+    }
+
+    @Test
+    void succeedsIfTheHistoryHasNoMatch() {
+        assertThat(run("kube history %s --from-file %s", "cm/none").expect(0).out())
+                .contains("No changes found");
+    }
+
+    /// @param line has placeholders for the selection, the earlier file and the later file
+    private static Shell.Result run(String line, String selection) {
+        return quorate.run(line.formatted(selection, earlier, later).split(" "));
     }
 
     @Test

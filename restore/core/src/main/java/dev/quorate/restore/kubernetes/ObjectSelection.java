@@ -85,7 +85,7 @@ public record ObjectSelection(String kind, String namespace, String name) {
     /// Returns whether this is the key of the named object.
     public boolean names(ResourceKey key) {
         return key.namespace().equals(namespace)
-                && ObjectFilter.parse(kind + "/" + name, namespace).matches(key);
+                && ObjectFilter.named(kind, namespace, name).matches(key);
     }
 
     /// Returns the namespace that is selected, or that contains the object; empty for neither.
@@ -102,7 +102,7 @@ public record ObjectSelection(String kind, String namespace, String name) {
         if (!targetNamespace().equals(namespace)) {
             return List.of("--namespace", KeyText.argument(name));
         }
-        return new ObjectFilter(kind, "", namespace, name).arguments();
+        return ObjectFilter.named(kind, namespace, name).arguments();
     }
 
     /// Reads the selected objects. Returns no entries if the named object does not exist.

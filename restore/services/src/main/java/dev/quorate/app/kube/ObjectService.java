@@ -2,7 +2,6 @@ package dev.quorate.app.kube;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
-import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
@@ -46,6 +45,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /// Reads backups as Kubernetes objects, without an API server. An unreadable value becomes a
 /// warning and does not affect other objects.
@@ -80,7 +80,7 @@ public final class ObjectService {
             throws IOException, InterruptedException {
         var items = new ArrayList<Listed>();
         var warnings = new LinkedHashSet<String>();
-        forEach(
+        forEachExisting(
                 keys,
                 (key, stored) -> {
                     try {
@@ -121,7 +121,7 @@ public final class ObjectService {
     public ObjectReport<ObjectNode> get(BackupKeys keys, ProgressListener progress)
             throws IOException, InterruptedException {
         var found = new HashMap<ResourceKey, BackupKey>();
-        forEach(keys, found::put);
+        forEachExisting(keys, found::put);
         var key = single(found.keySet());
         var stored = Objects.requireNonNull(found.get(key));
         var warnings = new LinkedHashSet<String>();
@@ -207,11 +207,13 @@ public final class ObjectService {
     public ObjectReport<Difference> diff(BackupKeys from, BackupKeys to)
             throws IOException, InterruptedException {
         var digests = new HashMap<ResourceKey, byte[]>();
-        forEach(from, (key, stored) -> digests.put(key, digest(stored)));
+        var check = new SelectionCheck(filter, sourceOptions);
+        forEach(from, check::selects, (key, stored) -> digests.put(key, digest(stored)));
         var items = new ArrayList<Difference>();
         var updated = new HashMap<ResourceKey, byte[]>();
         forEach(
                 to,
+                check::selects,
                 (key, stored) -> {
                     var earlier = digests.remove(key);
                     if (earlier == null) {
@@ -220,10 +222,12 @@ public final class ObjectService {
                         updated.put(key, stored.value());
                     }
                 });
+        check.requireExists("at either point");
         digests.keySet().forEach(key -> items.add(new Difference(key, "delete", List.of())));
         var warnings = new LinkedHashSet<String>();
         forEach(
                 from,
+                filter::matches,
                 (key, stored) -> {
                     var later = updated.get(key);
                     if (later != null) {
@@ -243,11 +247,22 @@ public final class ObjectService {
         return Sha256.newDigest().digest(stored.value());
     }
 
-    private void forEach(BackupKeys keys, BiConsumer<ResourceKey, BackupKey> visitor)
+    /// Visits the selected objects of one point, and throws if the selection does not exist there.
+    private void forEachExisting(BackupKeys keys, BiConsumer<ResourceKey, BackupKey> visitor)
+            throws IOException, InterruptedException {
+        var check = new SelectionCheck(filter, sourceOptions);
+        forEach(keys, check::selects, visitor);
+        check.requireExists("at this point");
+    }
+
+    private void forEach(
+            BackupKeys keys,
+            Predicate<ResourceKey> selected,
+            BiConsumer<ResourceKey, BackupKey> visitor)
             throws IOException, InterruptedException {
         keys.forEach(stored ->
                 decoder.key(stored.key())
-                        .filter(filter::matches)
+                        .filter(selected)
                         .ifPresent(key -> visitor.accept(key, stored)));
     }
 
@@ -306,15 +321,6 @@ public final class ObjectService {
     private ResourceKey single(Collection<ResourceKey> found) {
         var builtIn = found.stream().filter(key -> key.group().isEmpty()).toList();
         var keys = (builtIn.isEmpty() ? found : builtIn).stream().sorted(ORDER).toList();
-        if (keys.isEmpty()) {
-            throw ErrorCode.NO_SUCH_OBJECT.error(
-                    filter.text() + " does not exist at this point",
-                    Subcommand.KUBE_HISTORY
-                            .run()
-                            .withAll(filter.arguments())
-                            .withAll(sourceOptions)
-                            .comment("shows when it existed"));
-        }
         if (keys.size() > 1) {
             throw ErrorCode.USAGE.error(
                     "%s matches %d objects, such as %s and %s"

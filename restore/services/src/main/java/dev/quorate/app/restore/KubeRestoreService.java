@@ -231,23 +231,34 @@ public final class KubeRestoreService {
 
     private RestoreTarget beforeDeletion(ObjectSelection selection, ProgressListener progress)
             throws IOException, InterruptedException {
+        Optional<byte[]> key;
         try (var transfer = progress.transfer()) {
-            var key =
+            key =
                     new ObjectDeletionSearch(scope.history(transfer), decoder)
                             .deletedKey(selection, clock.instant());
-            return new RestoreTarget.BeforeDelete(
-                    key.orElseThrow(() ->
-                            notFound(
-                                    ErrorCode.NO_SUCH_DELETE,
-                                    "no deletion of %s found in the backups; %s"
-                                            .formatted(
-                                                    selection.text(),
-                                                    selection.targetNamespace().isEmpty()
-                                                            ? "add -n NAMESPACE unless the kind is"
-                                                                    + " cluster-scoped"
-                                                            : "it may be in a gap or not archived"
-                                                                    + " yet"))),
-                    Optional.empty());
+        }
+        if (key.isPresent()) {
+            return new RestoreTarget.BeforeDelete(key.get(), Optional.empty());
+        }
+
+        String problem = "no deletion of %s found in the backups".formatted(selection.text());
+        if (existsAtLatestPoint(selection, progress)) {
+            throw notFound(ErrorCode.NO_SUCH_DELETE, problem + "; it may not be archived yet");
+        }
+        String hint =
+                selection.targetNamespace().isEmpty()
+                        ? "add -n NAMESPACE unless the kind is cluster-scoped"
+                        : "check the name, or give a target if the deletion is in a gap";
+        throw notFound(
+                ErrorCode.NO_SUCH_OBJECT,
+                "%s, and it does not exist at the latest point; %s".formatted(problem, hint));
+    }
+
+    private boolean existsAtLatestPoint(ObjectSelection selection, ProgressListener progress)
+            throws IOException, InterruptedException {
+        try (var latest =
+                keyRestores.select(new RestoreTarget.Latest(), KeyScope.all(), decoder, progress)) {
+            return !selection.read(latest.keys(), decoder).entries().isEmpty();
         }
     }
 
