@@ -173,31 +173,41 @@ public final class BackupVerifier {
                                     Optional.<VerificationEvidence>of(sample),
                                     Optional.empty()));
             case Answer.Disputed(var problem) -> disputed(backup, problem);
-            case Answer.Unknown(var why) ->
-                    recordVerdict(
-                            backup,
-                            new Finding(
-                                    VerificationLevel.STRUCTURE,
-                                    Optional.empty(),
-                                    Optional.empty(),
-                                    wanted.atLeast(VerificationLevel.HASHKV)
-                                            ? Optional.of(why)
-                                            : Optional.empty()));
+            case Answer.Unknown(var why) when wanted.atLeast(VerificationLevel.HASHKV) ->
+                    withoutSample(backup, why);
+            case Answer.Unknown _ -> recordStructure(backup, Optional.empty());
+            case Answer.Unreadable(var why) -> recordStructure(backup, Optional.of(why));
         };
+    }
+
+    /// Falls back on the members' earlier confirmation of these same bytes, usually from the time
+    /// of the snapshot. Samples are uploaded with changes, so an idle cluster never has one.
+    private Verdict withoutSample(Backup backup, String why)
+            throws IOException, InterruptedException {
+        // No member has answered now, so the record must not clear or postdate a mismatch.
+        Verdict structure = recordStructure(backup, Optional.of(why));
+        boolean confirmed =
+                backup.verifications().stream()
+                        .anyMatch(earlier -> earlier.level() == VerificationLevel.HASHKV);
+        if (confirmed && structure.ok()) {
+            return new Verdict(
+                    backup, VerificationLevel.HASHKV, Optional.empty(), Optional.empty());
+        }
+        return structure;
+    }
+
+    private Verdict recordStructure(Backup backup, Optional<String> note)
+            throws IOException, InterruptedException {
+        return recordVerdict(
+                backup,
+                new Finding(VerificationLevel.STRUCTURE, Optional.empty(), Optional.empty(), note));
     }
 
     /// Reports a mismatch without recording it, so that one corrupt member cannot invalidate good
     /// backups.
     private Verdict disputed(Backup backup, String problem)
             throws IOException, InterruptedException {
-        var itself =
-                recordVerdict(
-                        backup,
-                        new Finding(
-                                VerificationLevel.STRUCTURE,
-                                Optional.empty(),
-                                Optional.empty(),
-                                Optional.empty()));
+        var itself = recordStructure(backup, Optional.empty());
         return new Verdict(
                 backup,
                 itself.level(),
@@ -208,15 +218,11 @@ public final class BackupVerifier {
     private Verdict changesAreWrong(Backup backup, String problem, long revision)
             throws IOException, InterruptedException {
         var itself =
-                recordVerdict(
+                recordStructure(
                         backup,
-                        new Finding(
-                                VerificationLevel.STRUCTURE,
-                                Optional.empty(),
-                                Optional.empty(),
-                                Optional.of(
-                                        "the archived changes after the snapshot do not match the"
-                                                + " members' HashKV")));
+                        Optional.of(
+                                "the archived changes after the snapshot do not match the members'"
+                                        + " HashKV"));
         var why =
                 "backup %s matches the members' HashKV, but the archived changes after it do not: %s"
                         .formatted(backup.id(), problem);

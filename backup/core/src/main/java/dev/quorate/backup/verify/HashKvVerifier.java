@@ -56,8 +56,11 @@ final class HashKvVerifier {
         /// The snapshot and changes differ from one member's sample, so either side may be corrupt.
         record Disputed(String problem) implements Answer {}
 
-        /// The answer when no comparable sample exists, or data for the comparison is unavailable.
+        /// The answer when the archive has no comparable sample.
         record Unknown(String why) implements Answer {}
+
+        /// The answer when a segment with a sample, or one before it, cannot be read.
+        record Unreadable(String why) implements Answer {}
     }
 
     /// @param file the snapshot file, which has passed the `structure` check
@@ -78,15 +81,15 @@ final class HashKvVerifier {
             return compare(manifest, file, chain, samples(entry.get(), manifest));
         } catch (SegmentException | NoSuchFileException lost) {
             // The segment check reports the details.
-            return new Answer.Unknown(
+            return new Answer.Unreadable(
                     "a segment after the snapshot cannot be read: %s".formatted(lost.getMessage()));
         } catch (UnreadableException failure) {
-            return new Answer.Unknown(failure.problem());
+            return new Answer.Unreadable(failure.problem());
         } catch (OperatorException refused) {
             if (refused.failure() != Failure.WRONG_KEY) {
                 throw refused;
             }
-            return new Answer.Unknown(refused.problem());
+            return new Answer.Unreadable(refused.problem());
         }
     }
 

@@ -170,6 +170,32 @@ class HashKvVerificationTest {
         assertThat(stored.find(manifest).level()).isEqualTo(VerificationLevel.HASHKV);
     }
 
+    /// An idle cluster has no segment, and therefore no sample.
+    @Test
+    void earlierConfirmationCountsIfTheArchiveHasNoSample() throws Exception {
+        assertThat(verify().level()).isEqualTo(VerificationLevel.STRUCTURE);
+        archive(agreeing(OTHER));
+        verify();
+        stored.log.delete(stored.log.catalog().segments().getFirst());
+
+        assertThat(verify().level()).isEqualTo(VerificationLevel.HASHKV);
+        assertThat(verify().note()).isEmpty();
+        assertThat(verify(VerificationLevel.STRUCTURE).level())
+                .isEqualTo(VerificationLevel.STRUCTURE);
+    }
+
+    @Test
+    void earlierConfirmationDoesNotClearLaterMismatch() throws Exception {
+        archive(agreeing(OTHER));
+        verify();
+        stored.log.delete(stored.log.catalog().segments().getFirst());
+        archive(sample(new MemberId(1), THEIRS), sample(OTHER, THEIRS));
+        verify();
+        stored.log.delete(stored.log.catalog().segments().getFirst());
+
+        assertThat(verify().level()).isEqualTo(VerificationLevel.CORRUPT);
+    }
+
     @Test
     void wrongChangesInvalidateBackupWithoutHashVerification() throws Exception {
         archiveWrongChange();

@@ -50,6 +50,7 @@ public final class VerifyService {
     /// @param newestGood the newest backup without a known problem
     /// @param unreadObjects the number of objects that the store did not return, and that were not
     ///   checked
+    /// @param encryptedSegments the number of segments that no given identity opens
     public record Result(
             List<Item> items,
             int segments,
@@ -57,7 +58,16 @@ public final class VerifyService {
             List<RevisionRange> pendingRevisions,
             Optional<BackupId> newestGood,
             long unreadObjects,
-            @JsonIgnore VerificationReport report) {}
+            @JsonIgnore long encryptedSegments,
+            @JsonIgnore VerificationReport report) {
+        /// Returns whether everything that was checked has reached a level.
+        public boolean reached(VerificationLevel level) {
+            if (encryptedSegments > 0 && level.atLeast(VerificationLevel.STRUCTURE)) {
+                return false;
+            }
+            return report.verdicts().stream().allMatch(verdict -> verdict.level().atLeast(level));
+        }
+    }
 
     /// The result for one backup or other object.
     ///
@@ -80,7 +90,7 @@ public final class VerifyService {
             var check = check(progress, transfer);
             var backup = id != null ? scope.find(id) : newest();
             requireAnyDecryptable(List.of(backup));
-            return result(check.one(backup, level));
+            return result(check.one(backup, level), 0);
         }
     }
 
@@ -98,17 +108,17 @@ public final class VerifyService {
     public Result verifyRepository(int percent, VerificationLevel level, ProgressListener progress)
             throws IOException, InterruptedException {
         try (var transfer = progress.transfer()) {
+            var log = scope.log();
+            long closed =
+                    log.catalog().segments().stream()
+                            .filter(entry -> !log.decryptable(entry))
+                            .count();
             if (scope.identities().any()) {
                 var key = scope.requireSigner();
                 requireAnyDecryptable(
                         scope.catalog().backups().stream()
                                 .filter(backup -> backup.signatureStatus().isSignedBy(key))
                                 .toList());
-                var log = scope.log();
-                long closed =
-                        log.catalog().segments().stream()
-                                .filter(entry -> !log.decryptable(entry))
-                                .count();
                 if (closed > 0) {
                     progress.warning(
                             "the given identities do not open %s, so only checksums and signatures are checked there"
@@ -121,7 +131,7 @@ public final class VerifyService {
                 report.unread().requireNone("nothing was verified");
                 throw noBackup();
             }
-            return result(report);
+            return result(report, closed);
         }
     }
 
@@ -171,7 +181,7 @@ public final class VerifyService {
                 Subcommand.BACKUP_NOW.on(scope.name()));
     }
 
-    private Result result(VerificationReport report) {
+    private Result result(VerificationReport report, long encryptedSegments) {
         var items =
                 new ArrayList<>(
                         report.verdicts().stream().map(verdict -> item(verdict, report)).toList());
@@ -186,6 +196,7 @@ public final class VerifyService {
                 MissingRange.revisionsOf(report.awaited()),
                 report.good(),
                 report.unread().count(),
+                encryptedSegments,
                 report);
     }
 

@@ -1,6 +1,8 @@
 package dev.quorate.cli.backup;
 
 import dev.quorate.Failure;
+import dev.quorate.Remedy;
+import dev.quorate.RemedyRenderer;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.VerifyService;
@@ -22,6 +24,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.regex.Pattern;
 
 /// Verifies backups and archive segments.
@@ -87,9 +90,10 @@ public final class BackupVerifyCommand extends RepositoryCommand {
                 "checksum: compare the checksum of the stored bytes.",
                 "structure (default): also check the database structure, revision and key counts.",
                 "hashkv: also compare the snapshot and later changes with the HashKV values that"
-                        + " the cluster reported."
+                        + " the cluster reported.",
+                "Exits with code 3 if the given level is not reached."
             })
-    private Level level = Level.STRUCTURE;
+    private @Nullable Level level;
 
     @Mixin private IdentityOption identity;
     @Mixin YesOption yes;
@@ -101,7 +105,10 @@ public final class BackupVerifyCommand extends RepositoryCommand {
         }
         try (var scope = openForReading().withIdentities(identity.identities())) {
             var service = services().verification(scope);
-            var requested = VerificationLevel.valueOf(level.name());
+            var requested =
+                    level == null
+                            ? VerificationLevel.STRUCTURE
+                            : VerificationLevel.valueOf(level.name());
             var percent = share == null ? ALL_PERCENT : share;
             var result =
                     all || share != null
@@ -121,8 +128,30 @@ public final class BackupVerifyCommand extends RepositoryCommand {
                 services().inventory(cluster.get()).refresh(scope.address(), terminal());
             }
             warnOf(result.report().unread());
-            return exitCode(result.report());
+            int code = exitCode(result.report());
+            if (code == ExitCode.DONE && level != null && !result.reached(requested)) {
+                warnOfLevel(result, requested, scope.identities().any());
+                return ExitCode.WARNINGS;
+            }
+            return code;
         }
+    }
+
+    private void warnOfLevel(
+            VerifyService.Result result, VerificationLevel requested, boolean hasIdentity) {
+        String problem = "the verification did not reach level " + requested.text();
+        if (result.reached(VerificationLevel.STRUCTURE)) {
+            terminal().warning(problem);
+            return;
+        }
+        terminal().warning(problem + ", because encrypted objects could not be decrypted");
+        terminal()
+                .next(
+                        Remedy.repeat()
+                                .withAll(
+                                        hasIdentity
+                                                ? List.of("--identity", "FILE")
+                                                : RemedyRenderer.UNKNOWN_KIT));
     }
 
     private static int exitCode(VerificationReport report) {
