@@ -65,6 +65,11 @@ class ArchitectureRulesTest {
                             "class Scan { dev.quorate.backup.kubernetes.DecodedObject o;"
                                     + " void rule() { o.json(); } void scan() { rule(); } }"),
                     planted(
+                            "prunes are in the history",
+                            "dev.quorate.app.jobs.Sweeper",
+                            "class Sweeper { Object o = new dev.quorate.backup.retention.Pruner("
+                                    + "null, null, null, null, null); }"),
+                    planted(
                             "core services do not use features",
                             "dev.quorate.app.status.Upward",
                             "class Upward { dev.quorate.app.jobs.Builder up; }"),

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/// The rules that keep code from bypassing `DiskReserve` and `ObjectGuard`.
+/// The rules that keep code from bypassing `DiskReserve`, `ObjectGuard` and `ClusterPruner`.
 final class GuardRules {
     private static final Pattern RAW_WRITE =
             Pattern.compile(
@@ -66,6 +66,8 @@ final class GuardRules {
                     "KubeconfigReader",
                     "StateService");
 
+    private static final String PRUNER = "dev.quorate.backup.retention.Pruner";
+
     private GuardRules() {}
 
     static ArchRule writersLeaveTheReserve() {
@@ -88,6 +90,22 @@ final class GuardRules {
                                     call.getTargetOwner().getSimpleName().equals("DiskReserve"));
         }
         return RAW_WRITE.matcher(target).matches() && !RAW_WRITERS.contains(name);
+    }
+
+    static ArchRule prunesAreInTheHistory() {
+        return noClasses()
+                .should()
+                .accessTargetWhere(
+                        DescribedPredicate.describe(
+                                "creates a Pruner without ClusterPruner",
+                                (JavaAccess<?> access) ->
+                                        access.getTarget()
+                                                        .getFullName()
+                                                        .startsWith(PRUNER + ".<init>")
+                                                && !isTest(access.getOriginOwner())
+                                                && !access.getOriginOwner()
+                                                        .getSimpleName()
+                                                        .equals("ClusterPruner")));
     }
 
     /// Requires every chain of calls that reaches an object's content to pass through a lambda in a

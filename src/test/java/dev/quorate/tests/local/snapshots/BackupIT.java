@@ -301,7 +301,7 @@ class BackupIT {
 
         var planned = quorate(with(concat(store, "--dry-run"), rule)).expect(0);
         assertThat(quorate(with(concat(store, "--yes"), rule)).expect(7).err())
-                .contains("more than half");
+                .contains("keeps less than the spec");
         var before = quorate(with(store, "backup", "list", "-c", "dev", "-o", "json")).json();
         quorate(with(concat(store, "--confirm=dev"), rule)).expect(0);
         var after = quorate(with(store, "backup", "list", "-c", "dev", "-o", "json")).json();

@@ -67,8 +67,8 @@ import java.util.stream.Collectors;
 /// 4. Require that the newest retained verified backup of each lineage is still in the store.
 /// 5. Read back the objects that replace each thinned snapshot, and replay them if they can be
 ///    decrypted. If that fails, the snapshot stays.
-/// 6. Record the revisions to be removed as a gap, and the backups as pruned. **This is the point
-///    of no return:** their absence is no longer reported as a loss.
+/// 6. Add the prune to the [History]. Record the revisions to be removed as a gap, and the backups
+///    as pruned. **This is the point of no return:** their absence is no longer reported as a loss.
 /// 7. Delete the backups and then the segments, oldest first, and last the incomplete uploads.
 ///
 /// The check of step 4 is repeated while backups and segments are deleted, because listings can be
@@ -88,6 +88,7 @@ public final class Pruner {
     private final InstantSource clock;
     private Optional<StoredClusterState> state = Optional.empty();
     private Optional<Path> scratch = Optional.empty();
+    private History history = _ -> () -> {};
 
     public Pruner(
             BackupRepository backups,
@@ -105,6 +106,26 @@ public final class Pruner {
     /// Records removals in the cluster's state, so that they are not reported as a loss.
     public Pruner recordingIn(StoredClusterState cluster) {
         state = Optional.of(cluster);
+        return this;
+    }
+
+    /// Records each prune that deletes something, for operators.
+    @FunctionalInterface
+    public interface History {
+        /// Records a prune before its first deletion, so that a killed prune has an entry too.
+        ///
+        /// @param removal the numbers of objects to delete, and the policy
+        Entry begin(String removal) throws IOException;
+
+        /// The record of a prune that is in progress.
+        @FunctionalInterface
+        interface Entry {
+            void complete() throws IOException;
+        }
+    }
+
+    public Pruner reportingTo(History history) {
+        this.history = history;
         return this;
     }
 
@@ -328,16 +349,34 @@ public final class Pruner {
         List<Manifest> expired =
                 plan.expired().stream().filter(backup -> !corrupt.containsKey(backup)).toList();
 
+        History.Entry entry = beginEntry(plan, expired, before);
         recordGaps(plan, before); // The point of no return.
         recordPruned(expired, plan, before);
         List<Manifest> removed = removal.remove(expired);
         List<LogCatalog.Entry> segments = removal.remove(log, plan.log().removed());
         long orphanBytes = deleteOrphans(plan, before);
+        entry.complete();
 
         long bytes = storedBytes(removed, segments) + orphanBytes;
         List<String> problems = corrupt.values().stream().distinct().sorted().toList();
         return new Result(
                 removed, segments.size(), plan.orphans().size(), bytes, waiting, problems);
+    }
+
+    private History.Entry beginEntry(
+            PrunePlan plan, List<Manifest> expired, SnapshotUploader.Gate before)
+            throws IOException, InterruptedException {
+        if (expired.isEmpty() && plan.log().removed().isEmpty() && plan.orphans().isEmpty()) {
+            return () -> {};
+        }
+        var objects = new ArrayList<String>();
+        objects.add(Text.count(expired.size(), "backup"));
+        objects.add(Text.count(plan.log().removed().size(), "segment"));
+        if (!plan.orphans().isEmpty()) {
+            objects.add(Text.count(plan.orphans().size(), "incomplete upload"));
+        }
+        before.pass();
+        return history.begin("%s (%s)".formatted(String.join(", ", objects), policy.text()));
     }
 
     private void recordPruned(List<Manifest> expired, PrunePlan plan, SnapshotUploader.Gate before)

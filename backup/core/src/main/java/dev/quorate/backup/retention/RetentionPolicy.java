@@ -58,6 +58,20 @@ public record RetentionPolicy(
         this(keep, window, Integer.MAX_VALUE, 0, 0);
     }
 
+    /// Returns whether any rule of this policy retains less than that of the other.
+    public boolean keepsLessThan(RetentionPolicy other) {
+        return keep < other.keep
+                || window.compareTo(other.window) < 0
+                || unthinnedHours < other.unthinnedHours
+                || daily < other.daily
+                || weekly < other.weekly;
+    }
+
+    /// Returns the rules that a command can override, such as `keep 7, window 14d`.
+    public String text() {
+        return "keep %d, window %s".formatted(keep, Text.duration(window));
+    }
+
     /// Returns the verified backups that only the window retains, and that are neither recent nor
     /// the last of their day. [Thinning] removes them unless a restorable revision depends on them.
     Set<RetentionCandidate> thinnable(RetentionPlan plan, Instant cutoff, Instant now) {

@@ -36,12 +36,14 @@ public interface Job {
 
     /// The context of one run.
     ///
+    /// @param user the operator who has started the run, or the daemon
     /// @param lock the lock for the job type's role; check it before each side effect
     /// @param interruptedAt the start time of an earlier, interrupted attempt, whose completed work
     ///   need not be repeated
     record Task(
             Cluster cluster,
             JobType kind,
+            String user,
             HeldLock lock,
             Optional<Instant> interruptedAt,
             Begin begin) {

@@ -104,6 +104,7 @@ public final class ScheduleRunner {
                 new Task(
                         cluster,
                         kind,
+                        user,
                         lock,
                         interrupted,
                         () -> {

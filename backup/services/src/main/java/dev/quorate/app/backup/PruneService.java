@@ -33,8 +33,19 @@ public final class PruneService {
 
     /// A planned prune.
     ///
+    /// @param configured the policy in the spec
     /// @param lost revisions that the spec's retention policy covers but the plan removes
-    public record Plan(PrunePlan details, RetentionPolicy policy, List<RevisionRange> lost) {
+    public record Plan(
+            PrunePlan details,
+            RetentionPolicy policy,
+            RetentionPolicy configured,
+            List<RevisionRange> lost) {
+        /// Returns whether the prune keeps less than the spec. Even if no revision is lost, the
+        /// times of the changes go with their segments.
+        public boolean keepsLessThanSpec() {
+            return policy.keepsLessThan(configured);
+        }
+
         /// Returns the result of a dry run, or of a plan that removes nothing.
         public Result unapplied(boolean dryRun) {
             return result(dryRun, Pruner.Result.NOTHING);
@@ -104,7 +115,11 @@ public final class PruneService {
     }
 
     /// Plans a prune. `keep` and `window` override the spec if they are not null.
-    public Plan plan(@Nullable Integer keep, @Nullable Duration window, ProgressListener progress)
+    public Plan plan(
+            @Nullable Integer keep,
+            @Nullable Duration window,
+            Caller caller,
+            ProgressListener progress)
             throws IOException {
         var configured = ClusterStore.retention(scope.repository(), scope.requireOwnership());
         var policy =
@@ -115,10 +130,11 @@ public final class PruneService {
                         configured.daily(),
                         configured.weekly());
         try (var _ = progress.task(BackupService.READING)) {
-            var plan = pruner(policy).plan();
+            var plan = pruner(policy, caller).plan();
             return new Plan(
                     plan,
                     policy,
+                    configured,
                     MissingRange.revisionsOf(plan.lostWithinWindow(configured, clock.instant())));
         }
     }
@@ -140,17 +156,15 @@ public final class PruneService {
                                 lockTimeout);
                 var _ = progress.task("Removing expired backups and segments")) {
             return plan.result(
-                    false, pruner(plan.policy()).executeConfirmed(plan.details(), lock::check));
+                    false,
+                    pruner(plan.policy(), caller).executeConfirmed(plan.details(), lock::check));
         }
     }
 
-    private Pruner pruner(RetentionPolicy policy) throws IOException {
+    private Pruner pruner(RetentionPolicy policy, Caller caller) throws IOException {
         var cluster = scope.owner();
-        var pruner =
-                new Pruner(scope.repository(), scope.log(), cluster.pki().signer(), policy, clock)
-                        .thinningIn(cluster.state().scratch());
-        // A removal from another store must not excuse the loss of that backup in this one.
-        var own = scope.address().id().equals(cluster.backupStore().id());
-        return own ? pruner.recordingIn(cluster.state()) : pruner;
+        return new ClusterPruner(cluster, caller.user(), clock)
+                .of(scope.repository(), scope.address(), policy)
+                .thinningIn(cluster.state().scratch());
     }
 }

@@ -54,7 +54,7 @@ public final class BackupPruneCommand extends RepositoryCommand {
             names = "--confirm",
             paramLabel = "NAME",
             description =
-                    "Cluster name, to confirm a prune that shortens the spec's recovery window or"
+                    "Cluster name, to confirm a prune that keeps less than the spec, or"
                             + " removes more than half of the backups.")
     private @Nullable String confirm;
 
@@ -70,7 +70,7 @@ public final class BackupPruneCommand extends RepositoryCommand {
             if (!change.dryRun) {
                 service.requireAllowed();
             }
-            var plan = service.plan(keep, window, terminal());
+            var plan = service.plan(keep, window, caller(), terminal());
             var result = plan.unapplied(change.dryRun);
             if (!change.dryRun && !plan.details().nothingToDo()) {
                 printPlan(plan);
@@ -109,14 +109,17 @@ public final class BackupPruneCommand extends RepositoryCommand {
     }
 
     private void confirm(PruneService.Plan plan, String cluster) throws IOException {
-        if (!plan.lost().isEmpty()) {
+        if (plan.keepsLessThanSpec()) {
             terminal()
                     .confirmByName(
                             change,
                             confirm,
                             cluster,
-                            "This removes restore points inside the recovery window in the spec of %s."
-                                    .formatted(cluster));
+                            "This prune (%s) keeps less than the spec of %s (%s)."
+                                    .formatted(
+                                            plan.policy().text(),
+                                            cluster,
+                                            plan.configured().text()));
             return;
         }
         var details = plan.details();
@@ -130,6 +133,10 @@ public final class BackupPruneCommand extends RepositoryCommand {
                             "This permanently removes more than half of the backups (%d of %d)."
                                     .formatted(
                                             backups.removed().size(), backups.verdicts().size()));
+            return;
+        }
+        if (confirm != null) {
+            terminal().confirmByName(change, confirm, cluster, "");
             return;
         }
         terminal()

@@ -5,12 +5,12 @@ import dev.quorate.OperatorException;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.ClusterPruner;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.backup.CopyService;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.backup.archiver.MergedSegmentCleaner;
 import dev.quorate.backup.log.LogCatalog;
-import dev.quorate.backup.retention.Pruner;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.status.SecondaryStatus;
@@ -20,6 +20,7 @@ import dev.quorate.backup.store.fs.DirectoryCalls;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -162,12 +163,11 @@ public final class SecondaryCopier {
         try (var store = ClusterStore.open(stores, cluster, StoreChoice.of(address))) {
             if (prune) {
                 var pruner =
-                        new Pruner(
-                                store.repository(),
-                                store.log(cluster),
-                                cluster.pki().signer(),
-                                ClusterStore.retention(store.repository(), cluster),
-                                automation.clock());
+                        new ClusterPruner(cluster, ClusterReconciler.USER, automation.clock())
+                                .of(
+                                        store.repository(),
+                                        address,
+                                        ClusterStore.retention(store.repository(), cluster));
                 // A snapshot that is older than a thinned one is never copied again.
                 var done =
                         (status.problem().isEmpty() ? pruner.thinningIn(state.scratch()) : pruner)

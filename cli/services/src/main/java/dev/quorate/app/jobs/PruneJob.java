@@ -2,6 +2,7 @@ package dev.quorate.app.jobs;
 
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
+import dev.quorate.app.backup.ClusterPruner;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.backup.retention.Pruner;
 import dev.quorate.backup.schedule.Job;
@@ -22,13 +23,11 @@ record PruneJob(StoreOpener stores, InstantSource clock) implements Job {
             opened.repository()
                     .requireOwner(cluster.record().uid(), cluster.pki().signer().verifyingKey());
             var pruner =
-                    new Pruner(
+                    new ClusterPruner(cluster, task.user(), clock)
+                            .of(
                                     opened.repository(),
-                                    opened.log(cluster),
-                                    cluster.pki().signer(),
-                                    ClusterStore.retention(opened.repository(), cluster),
-                                    clock)
-                            .recordingIn(cluster.state())
+                                    opened.address(),
+                                    ClusterStore.retention(opened.repository(), cluster))
                             .thinningIn(cluster.state().scratch());
             task.begin().begin();
             var done = pruner.run(task::checkLockAndYield);

@@ -8,7 +8,7 @@ import java.util.Optional;
 /// An entry in a cluster's event log.
 ///
 /// @param kind `wait`, `refuse`, `pause`, `resume`, `maintenance`, `lineage`, `adopt`, `forget`,
-///   `apply` or `daemon`
+///   `apply`, `backup-prune` or `daemon`
 /// @param code the error code of a refusal, otherwise empty
 /// @param text the reason
 /// @param remedy the next commands for the operator, one per line; may be empty
@@ -22,6 +22,9 @@ public record ClusterEvent(
         Remedy remedy,
         String user,
         Optional<Instant> endedAt) {
+    /// The kind of an event that ends when its prune is complete.
+    public static final String BACKUP_PRUNE = "backup-prune";
+
     private static final int FORMAT = 1;
 
     public static ClusterEvent of(Instant at, String kind, String text, String user) {

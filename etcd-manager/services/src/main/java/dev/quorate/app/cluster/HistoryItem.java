@@ -166,6 +166,9 @@ public record HistoryItem(
     }
 
     static HistoryItem of(ClusterEvent event) {
+        if (event.kind().equals(ClusterEvent.BACKUP_PRUNE)) {
+            return ofPrune(event);
+        }
         boolean hasDuration = hasDuration(event.kind());
         Outcome outcome =
                 switch (event.kind()) {
@@ -189,6 +192,24 @@ public record HistoryItem(
                 event.code(),
                 event.remedy(),
                 result,
+                0,
+                List.of());
+    }
+
+    /// A prune that is running, has failed or was killed has no end.
+    private static HistoryItem ofPrune(ClusterEvent event) {
+        return new HistoryItem(
+                Optional.empty(),
+                event.kind(),
+                event.at(),
+                event.user(),
+                event.text(),
+                Optional.empty(),
+                event.endedAt(),
+                event.endedAt().map(_ -> Outcome.DONE),
+                "",
+                Remedy.NONE,
+                event.endedAt().isPresent() ? "done" : "unfinished",
                 0,
                 List.of());
     }
