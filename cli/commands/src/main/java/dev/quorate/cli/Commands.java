@@ -60,6 +60,7 @@ import dev.quorate.cli.cluster.OpsResumeCommand;
 import dev.quorate.cli.cluster.OpsShowCommand;
 import dev.quorate.cli.cluster.StatusCommand;
 import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.command.CommandGroup;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.command.KitInput;
 import dev.quorate.cli.demo.DemoCommand;
@@ -89,6 +90,7 @@ import dev.quorate.cli.member.MemberStopCommand;
 import dev.quorate.cli.member.QuarantineCommand;
 import dev.quorate.cli.member.QuarantineListCommand;
 import dev.quorate.cli.member.QuarantinePurgeCommand;
+import dev.quorate.cli.option.HelpOption;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.restore.DrCommand;
 import dev.quorate.cli.restore.DrDrillCommand;
@@ -191,10 +193,14 @@ final class Commands {
         return switch (node) {
             case Verb verb ->
                     KitInput.addTo(new CommandLine(verb.command().get().in(environment)))
+                            .addMixin("help", new HelpOption())
                             .setDefaultValueProvider(
                                     IdentityOption.defaults(environment.variables()));
             case Noun noun -> {
                 var line = new CommandLine(noun.command().get());
+                if (line.getCommand() instanceof CommandGroup) {
+                    line.addMixin("help", new HelpOption());
+                }
                 var named =
                         noun.children().stream()
                                 .filter(child ->

@@ -138,9 +138,7 @@ record HelpPage(CommandSpec command) {
         var options =
                 command.options().stream()
                         .filter(wanted)
-                        .filter(option ->
-                                !option.hidden()
-                                        && (!option.versionHelp() || command.parent() == null))
+                        .filter(option -> !option.hidden())
                         .toList();
         for (var heading : HelpLayout.OPTION_HEADINGS) {
             var rows =

@@ -131,6 +131,7 @@ public final class Main {
 
     /// Wraps an `Error`, because picocli passes only exceptions to the error handler.
     private static int execute(ParseResult parsed) {
+        requireVersionAlone(parsed);
         try {
             CommandLine command = parsed.asCommandLineList().getLast();
             if (isQuiet(command)) {
@@ -142,6 +143,16 @@ public final class Main {
                     parsed.asCommandLineList().getLast(),
                     e.toString(),
                     new IllegalStateException(e));
+        }
+    }
+
+    /// Refuses `quorate --version` with a command, which picocli would skip.
+    private static void requireVersionAlone(ParseResult parsed) {
+        if (parsed.isVersionHelpRequested()
+                && (parsed.hasSubcommand() || !parsed.unmatched().isEmpty())) {
+            throw new ParameterException(
+                    parsed.commandSpec().commandLine(),
+                    "--version prints the version of Quorate, and takes no command or argument");
         }
     }
 

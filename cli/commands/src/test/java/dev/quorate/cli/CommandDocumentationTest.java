@@ -105,7 +105,7 @@ class CommandDocumentationTest {
         var text = page.text();
 
         assertThat(page.command().options())
-                .filteredOn(option -> !option.hidden() && !option.versionHelp())
+                .filteredOn(option -> !option.hidden())
                 .allSatisfy(option ->
                         assertThat(text)
                                 .contains("\n  " + String.join(", ", option.names()) + " "));

@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 
 import tools.jackson.databind.JsonNode;
 
@@ -90,6 +91,10 @@ class PublicContractTest {
         "backup log --deleted / --values, cannot be used with",
         "backup log --deleted / --prefix /a, cannot be used with",
         "backup log --at-least 2, --deleted",
+        "cluster upgrade -c prod --version 3.6.16 --yes, Unknown option: '--version'",
+        "cluster -V upgrade 3.6.16 -c prod --yes, Unknown option: '-V'",
+        "--version cluster upgrade 3.6.16 -c prod --yes, takes no command",
+        "--version 3.6.16, takes no command",
         "backup schedule list --next 1001, --next must be",
         "backup export-files -c dev, either --to-dir or --to-node",
         "backup export-files -c dev --to-dir x --to-node local, either --to-dir or --to-node",
@@ -103,6 +108,15 @@ class PublicContractTest {
     })
     void rejectsOptionsThatWouldBeIgnored(String line, String problem) {
         run(line).expectRefusal(2, problem);
+    }
+
+    /// picocli runs no command after a version option, and exits with 0.
+    @Test
+    void onlyTheProgramItselfHasVersionOption() {
+        assertThat(CommandReference.pages(COMMANDS.getFirst().root()).map(HelpPage::command))
+                .filteredOn(command -> command.options().stream().anyMatch(OptionSpec::versionHelp))
+                .map(CommandSpec::qualifiedName)
+                .containsExactly("quorate");
     }
 
     @Test

@@ -9,6 +9,5 @@ import picocli.CommandLine.Command;
         name = "daemon",
         description = "Run monitoring, automatic repair and scheduled backups",
         footerHeading = "%nExamples:%n",
-        footer = {"  quorate daemon install", "  quorate daemon run", "  quorate daemon status"},
-        mixinStandardHelpOptions = true)
+        footer = {"  quorate daemon install", "  quorate daemon run", "  quorate daemon status"})
 public final class DaemonCommand extends CommandGroup {}

@@ -9,6 +9,5 @@ import picocli.CommandLine.Command;
         name = "etcd",
         description = "List and install etcd binaries",
         footerHeading = "%nExamples:%n",
-        footer = {"  quorate etcd list", "  quorate etcd install 3.6.16"},
-        mixinStandardHelpOptions = true)
+        footer = {"  quorate etcd list", "  quorate etcd install 3.6.16"})
 public final class EtcdCommand extends CommandGroup {}

@@ -9,6 +9,5 @@ import picocli.CommandLine.Command;
         name = "state",
         description = "Move Quorate's own state between files and etcd",
         footerHeading = "%nExamples:%n",
-        footer = "  quorate state migrate --to etcd://192.0.2.21:2379/quorate",
-        mixinStandardHelpOptions = true)
+        footer = "  quorate state migrate --to etcd://192.0.2.21:2379/quorate")
 public final class StateCommand extends CommandGroup {}

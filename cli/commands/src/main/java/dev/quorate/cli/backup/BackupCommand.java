@@ -13,6 +13,5 @@ import picocli.CommandLine.Command;
             "  quorate backup now -c prod",
             "  quorate backup list -c prod",
             "  quorate backup status -c prod"
-        },
-        mixinStandardHelpOptions = true)
+        })
 public final class BackupCommand extends CommandGroup {}

@@ -12,6 +12,5 @@ import picocli.CommandLine.Command;
         footer = {
             "  quorate certs status -c prod",
             "  quorate certs issue app -c prod --to-dir /etc/app/etcd"
-        },
-        mixinStandardHelpOptions = true)
+        })
 public final class CertsCommand extends CommandGroup {}

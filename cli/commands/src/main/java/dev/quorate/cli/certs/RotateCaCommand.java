@@ -30,8 +30,7 @@ import java.util.Optional;
         footer = {
             "  quorate certs rotate-ca start -c prod",
             "  quorate certs rotate-ca finish -c prod --confirm prod"
-        },
-        mixinStandardHelpOptions = true)
+        })
 public final class RotateCaCommand extends CommandGroup {
     /// Plans one of the commands and runs it.
     @OverrideOptions.Checks({SafetyCheck.OUTDATED_ESCROW, SafetyCheck.PREFLIGHT})

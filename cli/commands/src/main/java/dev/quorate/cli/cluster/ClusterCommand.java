@@ -13,6 +13,5 @@ import picocli.CommandLine.Command;
             "  quorate cluster adopt -c prod --discover",
             "  quorate cluster create -c dev --local 3",
             "  quorate cluster status -c prod"
-        },
-        mixinStandardHelpOptions = true)
+        })
 public final class ClusterCommand extends CommandGroup {}

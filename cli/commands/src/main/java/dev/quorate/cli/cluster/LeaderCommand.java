@@ -9,6 +9,5 @@ import picocli.CommandLine.Command;
         name = "leader",
         description = "Manage the leader of a cluster",
         footerHeading = "%nExample:%n",
-        footer = "  quorate cluster leader move -c prod",
-        mixinStandardHelpOptions = true)
+        footer = "  quorate cluster leader move -c prod")
 public final class LeaderCommand extends CommandGroup {}

@@ -9,6 +9,5 @@ import picocli.CommandLine.Command;
         name = "ops",
         description = "List, inspect and resume operations",
         footerHeading = "%nExample:%n",
-        footer = "  quorate ops list",
-        mixinStandardHelpOptions = true)
+        footer = "  quorate ops list")
 public final class OpsCommand extends CommandGroup {}

@@ -37,7 +37,7 @@ import java.util.stream.Stream;
 
 /// The base class of commands. A command parses its arguments, calls a service, prints the result
 /// and returns the exit code.
-@Command(mixinStandardHelpOptions = true, footerHeading = "%nExamples:%n")
+@Command(footerHeading = "%nExamples:%n")
 public abstract class BaseCommand
         implements Callable<Integer>, StoreOptions.Configured, ClusterOption.Defaulting {
     private @Nullable Terminal terminal;

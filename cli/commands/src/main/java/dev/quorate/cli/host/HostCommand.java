@@ -9,6 +9,5 @@ import picocli.CommandLine.Command;
         name = "host",
         description = "Trust the SSH keys of servers",
         footerHeading = "%nExamples:%n",
-        footer = "  quorate host trust -f prod.yaml",
-        mixinStandardHelpOptions = true)
+        footer = "  quorate host trust -f prod.yaml")
 public final class HostCommand extends CommandGroup {}

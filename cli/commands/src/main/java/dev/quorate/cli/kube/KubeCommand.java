@@ -13,6 +13,5 @@ import picocli.CommandLine.Command;
             "  quorate kube list -c prod -n shop --to-time now-1h",
             "  quorate kube deleted -c prod --since 1h",
             "  quorate kube restore -c prod --namespace shop --kubeconfig admin.conf"
-        },
-        mixinStandardHelpOptions = true)
+        })
 public final class KubeCommand extends CommandGroup {}

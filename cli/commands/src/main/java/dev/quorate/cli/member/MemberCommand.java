@@ -9,6 +9,5 @@ import picocli.CommandLine.Command;
         name = "member",
         description = "Inspect and change individual members",
         footerHeading = "%nExamples:%n",
-        footer = {"  quorate member list -c prod", "  quorate member replace prod-2 -c prod"},
-        mixinStandardHelpOptions = true)
+        footer = {"  quorate member list -c prod", "  quorate member replace prod-2 -c prod"})
 public final class MemberCommand extends CommandGroup {}

@@ -9,6 +9,5 @@ import picocli.CommandLine.Command;
         name = "quarantine",
         description = "List and delete the data of removed members",
         footerHeading = "%nExample:%n",
-        footer = "  quorate member quarantine list -c prod",
-        mixinStandardHelpOptions = true)
+        footer = "  quorate member quarantine list -c prod")
 public final class QuarantineCommand extends CommandGroup {}

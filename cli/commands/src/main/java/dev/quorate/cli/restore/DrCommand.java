@@ -10,6 +10,5 @@ import picocli.CommandLine.Command;
         description =
                 "Recover quorum or the manager, rescue data, run drills and generate runbooks",
         footerHeading = "%nExample:%n",
-        footer = "  quorate dr drill -c prod",
-        mixinStandardHelpOptions = true)
+        footer = "  quorate dr drill -c prod")
 public final class DrCommand extends CommandGroup {}

@@ -9,6 +9,5 @@ import picocli.CommandLine.Command;
         name = "restore",
         description = "Restore a backup or a point in time",
         footerHeading = "%nExample:%n",
-        footer = "  quorate restore plan -c prod --latest --as prod-new --local 3",
-        mixinStandardHelpOptions = true)
+        footer = "  quorate restore plan -c prod --latest --as prod-new --local 3")
 public final class RestoreCommand extends CommandGroup {}

@@ -13,8 +13,7 @@ import picocli.CommandLine.Command;
         footer = {
             "  quorate backup schedule list -c prod",
             "  quorate backup schedule run verification -c prod"
-        },
-        mixinStandardHelpOptions = true)
+        })
 public final class ScheduleCommand extends CommandGroup {
     static final String NAME_HELP = "Schedule: snapshot, retention, verification, drill or defrag.";
 }

@@ -12,6 +12,5 @@ import picocli.CommandLine.Command;
         footer = {
             "  quorate snapshot verify snapshot.db",
             "  quorate snapshot show k0s_backup.tar.gz"
-        },
-        mixinStandardHelpOptions = true)
+        })
 public final class SnapshotCommand extends CommandGroup {}
