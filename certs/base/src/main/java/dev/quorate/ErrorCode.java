@@ -100,6 +100,7 @@ public enum ErrorCode {
     NO_SUCH_BACKUP(StableCode.NO_SUCH_BACKUP),
     NO_SUCH_CLUSTER(StableCode.NO_SUCH_CLUSTER),
     NO_SUCH_DELETE(StableCode.NOT_RESTORABLE),
+    NO_SUCH_KEY(StableCode.NOT_FOUND),
     NO_SUCH_MEMBER(StableCode.NOT_FOUND),
     NO_SUCH_OBJECT(StableCode.NOT_FOUND),
     NO_USABLE_BACKUP(StableCode.NOT_RESTORABLE),

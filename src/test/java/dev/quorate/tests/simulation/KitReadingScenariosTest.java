@@ -151,7 +151,12 @@ class KitReadingScenariosTest {
             assertThat(story.run("cluster status").err())
                     .contains("quorate restore run --latest --in-place --recovery-kit FILE");
             run(story, "restore run --latest --in-place", kit).expect(0);
-            run(story, "restore keys --prefix / --latest --into prod", kit).expect(0);
+            run(
+                            story,
+                            "restore keys --prefix key/ --changed-after 9999999999 --latest --into"
+                                    + " prod",
+                            kit)
+                    .expect(0);
             assertNotStored(story, kit);
         });
     }

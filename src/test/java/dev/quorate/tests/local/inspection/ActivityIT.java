@@ -193,7 +193,7 @@ class ActivityIT {
                     .contains("2 smaller bursts of deletions not shown.")
                     .anyMatch(note -> note.contains("whole keyspace"));
             assertThat(plan.commands().getFirst().description())
-                    .contains("/registry/pods/shop/", "without leases", "deleted on purpose");
+                    .contains("/registry/pods/shop/", "had a lease", "deleted on purpose");
             assertThat(plan.commands())
                     .filteredOn(each -> each.command().text().contains("restore keys"))
                     .hasSize(10);

@@ -3,6 +3,7 @@ package dev.quorate.tests.local.inspection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.MemberProcess;
 
 import org.junit.jupiter.api.AfterAll;
@@ -85,6 +86,48 @@ class KeyRestoreAndDrillIT {
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-------");
         fixture.quorate.run(keys("--to-file", file.toString())).expectRefusal(2, "already exists");
+    }
+
+    @Test
+    @Order(1)
+    void refusesAKeyOrPrefixThatDoesNotExist() throws Exception {
+        var file = root.resolve("missing.jsonl");
+        for (var selection : List.of("--key config/since", "--prefix confgi/")) {
+            for (var action : List.of("--values", "--to-file " + file, "--into dev --yes")) {
+                restoreKeys("%s --to-revision %d %s".formatted(selection, before, action))
+                        .expectRefusal(5, "at revision " + before, "quorate backup log -c dev");
+            }
+        }
+
+        assertThat(file).doesNotExist();
+        fixture.quorate.succeed(keys("--changed-after", Long.toString(before)));
+    }
+
+    @Test
+    @Order(3)
+    void leavesOutALockUnlessItIsSelectedByName() throws Exception {
+        String lease = fixture.etcdctl("lease", "grant", "600").split(" ")[1];
+        fixture.etcdctl("put", "app/lock", "holder", "--lease", lease);
+        long revision = fixture.keys.put("app/setting", value("on"));
+        fixture.etcdctl("del", "app/", "--prefix");
+        fixture.etcdctl("lease", "revoke", lease);
+        fixture.awaitArchived(revision + 1);
+        String target = " --into dev --to-revision " + revision;
+
+        assertThat(restoreKeys("--prefix app/ --dry-run" + target).expect(0).err())
+                .contains("1 key that had a lease", "app/lock");
+        var result = restoreKeys("--prefix app/ --yes -o json" + target).expect(0).json();
+        assertThat(result.path("leftOut")).hasToString("[\"app/lock\"]");
+        assertThat(fixture.keys.get("app/setting")).contains(value("on"));
+        assertThat(fixture.keys.get("app/lock")).isEmpty();
+
+        assertThat(restoreKeys("--key app/lock --yes" + target).expect(0).err())
+                .contains("will not expire");
+        assertThat(fixture.keys.get("app/lock")).contains(value("holder"));
+    }
+
+    private static CommandRun restoreKeys(String options) throws Exception {
+        return fixture.quorate.run(("restore keys -c dev " + options).split(" "));
     }
 
     @Test

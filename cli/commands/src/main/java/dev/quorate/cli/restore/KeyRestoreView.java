@@ -8,6 +8,7 @@ import dev.quorate.app.restore.KeyRestoreService;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.Format;
 import dev.quorate.restore.keys.BackupKey;
+import dev.quorate.restore.keys.KeyDiff;
 import dev.quorate.restore.plan.RestorePoint;
 
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.util.Map;
 /// Prints backed-up keys, and the plan and result of restoring them.
 record KeyRestoreView(Terminal terminal, Format format) {
     private static final int VALUE_LENGTH_MAX = 120;
+    private static final int LEFT_OUT_SHOWN_MAX = 20;
 
     void point(RestorePoint point) {
         point.explanation().forEach(terminal::note);
@@ -51,7 +53,9 @@ record KeyRestoreView(Terminal terminal, Format format) {
             count[0]++;
         });
         if (count[0] == 0) {
-            terminal.data("No keys found.");
+            terminal.data(
+                    "No keys were written after revision %d."
+                            .formatted(keys.keys().changedAfter()));
         } else {
             rows.end();
             terminal.note(Text.count(count[0], "key"));
@@ -97,11 +101,10 @@ record KeyRestoreView(Terminal terminal, Format format) {
                                 diff.same(),
                                 Text.count(diff.different().size(), "conflict")));
         field("Writes", Text.count(plan.writes(), "key"));
-        if (diff.leased() > 0) {
-            field(
-                    "Note",
-                    "%s had a lease. Keys are restored without leases and do not expire."
-                            .formatted(Text.count(diff.leased(), "key")));
+        if (!diff.leftOut().isEmpty()) {
+            leftOut(diff);
+        } else if (diff.leased() > 0 && plan.writes() > 0) {
+            field("Lease", "The key had a lease. It is restored without one, and will not expire.");
         }
         if (diff.encrypted() > 0) {
             field(
@@ -111,6 +114,20 @@ record KeyRestoreView(Terminal terminal, Format format) {
         }
         if (plan.writes() > 0 && terminal.verbose()) {
             field("Note", "Restored keys get new revisions, and watchers see them as new changes.");
+        }
+    }
+
+    private void leftOut(KeyDiff diff) {
+        field(
+                "Left out",
+                "%s that had a lease and would never expire; to write one, select it with --key"
+                        .formatted(Text.count(diff.leased(), "key")));
+        diff.leftOut().stream().limit(LEFT_OUT_SHOWN_MAX).forEach(key -> field("", key));
+        if (diff.leased() > LEFT_OUT_SHOWN_MAX) {
+            field(
+                    "",
+                    "and %d more, which -o json lists"
+                            .formatted(diff.leased() - LEFT_OUT_SHOWN_MAX));
         }
     }
 
@@ -124,6 +141,10 @@ record KeyRestoreView(Terminal terminal, Format format) {
                         ? "Nothing was changed."
                         : "Restored %s into cluster \"%s\""
                                 .formatted(Text.count(result.written(), "key"), result.cluster()));
+        if (!result.leftOut().isEmpty()) {
+            terminal.data(
+                    "Left out %s that had a lease".formatted(Text.count(result.leased(), "key")));
+        }
         if (result.skipped() > 0) {
             terminal.data("Skipped " + Text.count(result.skipped(), "conflicting key"));
         }

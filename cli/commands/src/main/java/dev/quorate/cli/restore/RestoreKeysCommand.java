@@ -42,7 +42,7 @@ import java.util.stream.Stream;
             "List, export or restore individual keys from a point in time",
             "Without --to-file or --into, lists the keys. With --into, writes only the selected"
                 + " keys and never overwrites a concurrent change; exits with code 3 if keys were"
-                + " skipped for that reason. Keys are restored without their leases. Kubernetes"
+                + " skipped for that reason. Only --key writes a key that had a lease. Kubernetes"
                 + " objects are refused: use 'quorate kube restore'."
         },
         footer = {

@@ -43,7 +43,14 @@ class KeyRestoreJournalTest {
                                 .record(
                                         cluster,
                                         new KeyDiff(
-                                                2, 2, 0, new KeyConflicts(), 0, 0, new BitSet()),
+                                                2,
+                                                2,
+                                                0,
+                                                new KeyConflicts(),
+                                                0,
+                                                List.of(),
+                                                0,
+                                                new BitSet()),
                                         new Caller("ann"),
                                         () -> {
                                             throw new AssertionError("killed");

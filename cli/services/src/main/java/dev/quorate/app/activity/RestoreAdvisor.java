@@ -241,8 +241,8 @@ final class RestoreAdvisor {
             notes.add("The keys have no common prefix, so one command covers the whole keyspace.");
         }
         var first =
-                "Restore all missing keys in %s into the running cluster, without leases. This"
-                    + " includes keys that have since expired or been deleted on purpose. Existing"
+                "Restore all missing keys in %s into the running cluster, except keys that had a"
+                    + " lease. This includes keys that have since been deleted on purpose. Existing"
                     + " keys are not changed";
         var description = (commands.isEmpty() ? first : "Do the same for %s").formatted(keys);
         // Keys that survived may have changed since. Without the option, they would be conflicts.

@@ -59,6 +59,26 @@ public record BackupKeys(
                 : new BackupKeys(keyspace, scope, Optional.of(List.copyOf(live.values())), 0);
     }
 
+    /// Returns whether the scope has no key, whatever [#changedAfter] leaves out.
+    public boolean scopeIsEmpty() throws IOException, InterruptedException {
+        if (loaded.isPresent()) {
+            return loaded.get().isEmpty();
+        }
+        // If the last change in the scope is a put, its key exists. That needs no index.
+        boolean[] found = {false};
+        keyspace.forEachEntry(
+                0,
+                entry -> {
+                    if (!entry.bumpMark() && scope.contains(entry.key())) {
+                        found[0] = !entry.tombstone();
+                    }
+                });
+        if (!found[0]) {
+            onlyChangedAfter(0).forEach(_ -> found[0] = true);
+        }
+        return !found[0];
+    }
+
     /// Visits the keys in order of modification revision.
     public void forEach(Visitor visitor) throws IOException, InterruptedException {
         if (loaded.isPresent()) {

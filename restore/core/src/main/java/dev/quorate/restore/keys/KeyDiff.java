@@ -1,6 +1,7 @@
 package dev.quorate.restore.keys;
 
 import java.util.BitSet;
+import java.util.List;
 
 /// The differences between backed-up keys and a running cluster.
 ///
@@ -9,6 +10,7 @@ import java.util.BitSet;
 /// @param same keys with the same value in both
 /// @param different keys with a different value in the cluster
 /// @param leased keys that were attached to a lease
+/// @param leftOut the first 100,000 of the leased keys that are neither compared nor written
 /// @param encrypted keys whose value Kubernetes has encrypted
 /// @param present the keys that exist in the cluster, by index in the iteration order
 public record KeyDiff(
@@ -17,9 +19,11 @@ public record KeyDiff(
         long same,
         KeyConflicts different,
         long leased,
+        List<String> leftOut,
         long encrypted,
         BitSet present) {
     public KeyDiff {
+        leftOut = List.copyOf(leftOut);
         present = (BitSet) present.clone();
     }
 

@@ -1,5 +1,7 @@
 package dev.quorate.restore.keys;
 
+import dev.quorate.KeyText;
+import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.etcd.grpc.KeyValueClient.Entry;
@@ -10,10 +12,14 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Gatherers;
 
 /// Restores backed-up keys into a running cluster without touching other keys. Concurrent changes
 /// are never overwritten: each write is conditional on the revision at which the key was seen.
+///
+/// A key that had a lease is left out of a prefix. Its lease cannot be restored, so it would never
+/// expire, and a lock would stay taken forever. Only a key that is selected by name is written.
 public final class KeyRestorer {
     private static final int CALLS_AT_ONCE = 16;
 
@@ -21,6 +27,9 @@ public final class KeyRestorer {
     private static final int BATCH_KEYS = 256;
 
     private static final long BATCH_BYTES = 16 << 20;
+
+    /// Limits the names held in memory.
+    private static final int LEFT_OUT_NAMED_MAX = 100_000;
 
     private final BackupKeys backupKeys;
     private final TargetCluster live;
@@ -95,11 +104,13 @@ public final class KeyRestorer {
     /// Compares the keys with the cluster without changing anything.
     public KeyDiff diff() throws IOException, InterruptedException, EtcdException {
         var counts = new Counts();
-        inBatches(batch -> {
-            for (var pair : inParallel(batch, this::find)) {
-                counts.add(pair);
-            }
-        });
+        inBatches(
+                counts::leaveOut,
+                batch -> {
+                    for (var pair : inParallel(batch, this::find)) {
+                        counts.add(pair);
+                    }
+                });
         return counts.diff();
     }
 
@@ -112,11 +123,13 @@ public final class KeyRestorer {
             throw new IllegalArgumentException("cannot write conflicting keys with policy FAIL");
         }
         Outcome[] sum = {new Outcome(0, 0, 0, 0)};
-        inBatches(batch -> {
-            for (var result : inParallel(batch, key -> write(key, diff, policy))) {
-                sum[0] = sum[0].plus(Outcome.of(result));
-            }
-        });
+        inBatches(
+                _ -> {},
+                batch -> {
+                    for (var result : inParallel(batch, key -> write(key, diff, policy))) {
+                        sum[0] = sum[0].plus(Outcome.of(result));
+                    }
+                });
         return sum[0];
     }
 
@@ -156,11 +169,20 @@ public final class KeyRestorer {
     private static final class Counts {
         private final KeyConflicts different = new KeyConflicts();
         private final BitSet present = new BitSet();
+        private final List<String> leftOut = new ArrayList<>();
         private long keys;
         private long absent;
         private long same;
         private long leased;
         private long encrypted;
+
+        private void leaveOut(BackupKey key) {
+            keys++;
+            leased++;
+            if (leftOut.size() < LEFT_OUT_NAMED_MAX) {
+                leftOut.add(KeyText.of(key.key()));
+            }
+        }
 
         private void add(Pair pair) {
             var backupKeys = pair.kept().key();
@@ -179,7 +201,7 @@ public final class KeyRestorer {
         }
 
         private KeyDiff diff() {
-            return new KeyDiff(keys, absent, same, different, leased, encrypted, present);
+            return new KeyDiff(keys, absent, same, different, leased, leftOut, encrypted, present);
         }
     }
 
@@ -188,12 +210,17 @@ public final class KeyRestorer {
         void on(List<Numbered> batch) throws EtcdException, InterruptedException;
     }
 
-    private void inBatches(Work work) throws IOException, InterruptedException, EtcdException {
+    private void inBatches(Consumer<BackupKey> leftOut, Work work)
+            throws IOException, InterruptedException, EtcdException {
         var batch = new ArrayList<Numbered>();
         int[] number = {0};
         long[] bytes = {0};
         try {
             backupKeys.forEach(key -> {
+                if (key.lease() != 0 && backupKeys.scope() instanceof KeyScope.Prefix) {
+                    leftOut.accept(key);
+                    return;
+                }
                 batch.add(new Numbered(number[0]++, key));
                 bytes[0] += key.value().length;
                 if (batch.size() == BATCH_KEYS || bytes[0] >= BATCH_BYTES) {

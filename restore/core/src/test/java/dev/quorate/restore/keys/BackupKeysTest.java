@@ -3,6 +3,7 @@ package dev.quorate.restore.keys;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.inspect.KeyScope;
+import dev.quorate.backup.snapshot.SnapshotBuilder;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.backup.snapshot.rebuild.Rebuild;
@@ -41,6 +42,25 @@ class BackupKeysTest {
                     .usingRecursiveComparison()
                     .withEqualsForType(Arrays::equals, byte[].class)
                     .isEqualTo(list(new BackupKeys(keyspace, scope)));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a/, false", "a/kept, false", "a/deleted, true", "b/, true"})
+    void tellsWhetherAScopeIsEmpty(String prefix, boolean empty, @TempDir Path root)
+            throws Exception {
+        var snapshot =
+                SnapshotBuilder.empty()
+                        .put(2, 0, "a/kept", 2, 1, "")
+                        .put(3, 0, "a/deleted", 3, 1, "")
+                        .delete(4, 0, "a/deleted");
+        try (var base = SnapshotFile.open(snapshot.build().write(root))) {
+            var scope = new KeyScope.Prefix(SnapshotBuilder.utf8(prefix));
+            var keyspace = Rebuild.from(base);
+
+            assertThat(List.of(new BackupKeys(keyspace, scope), BackupKeys.load(keyspace, scope)))
+                    .allSatisfy(keys ->
+                            assertThat(keys.onlyChangedAfter(4).scopeIsEmpty()).isEqualTo(empty));
         }
     }
 

@@ -78,6 +78,39 @@ class KeyRestorerTest {
     }
 
     @Test
+    void writesAKeyThatHadALeaseOnlyIfItIsSelectedByName() throws Exception {
+        var snapshot =
+                SnapshotBuilder.empty()
+                        .record(
+                                "key",
+                                SnapshotBuilder.revision(2, 0),
+                                SnapshotBuilder.keyValue("app/lock", 2, 2, 1, "holder", 7),
+                                0)
+                        .put(3, 0, "app/setting", 3, 1, "on");
+        var lock = SnapshotBuilder.utf8("app/lock");
+        var cluster = new FakeCluster(new ConcurrentHashMap<>(), new AtomicInteger(2));
+        try (var base = SnapshotFile.open(snapshot.build().write(root))) {
+            var prefix =
+                    new KeyRestorer(new BackupKeys(Rebuild.from(base), KeyScope.all()), cluster);
+            var diff = prefix.diff();
+
+            assertThat(diff.leftOut()).containsExactly("app/lock");
+            assertThat(diff.writes(OnConflict.OVERWRITE)).isOne();
+            assertThat(prefix.write(diff, OnConflict.OVERWRITE).written()).isOne();
+            assertThat(cluster.find(lock)).isEmpty();
+
+            var named =
+                    new KeyRestorer(
+                            new BackupKeys(Rebuild.from(base), new KeyScope.Key(lock)), cluster);
+            assertThat(named.diff().leftOut()).isEmpty();
+            assertThat(named.write(named.diff(), OnConflict.FAIL).written()).isOne();
+
+            cluster.put(lock, SnapshotBuilder.utf8("another holder"));
+            assertThat(prefix.diff().different().examples()).isEmpty();
+        }
+    }
+
+    @Test
     void writesTheRemainingBatchesWhenRerunAfterAnOutage() throws Exception {
         var snapshot = SnapshotBuilder.empty();
         for (int revision = 2; revision < 602; revision++) {

@@ -3,6 +3,8 @@ package dev.quorate.app.restore;
 import dev.quorate.restore.keys.KeyDiff;
 import dev.quorate.restore.keys.KeyRestorer;
 
+import java.util.List;
+
 /// The result of restoring keys into a running cluster.
 ///
 /// @param keys the number of selected keys in the backup
@@ -10,6 +12,7 @@ import dev.quorate.restore.keys.KeyRestorer;
 /// @param same keys that already had the backed-up value
 /// @param different keys that had a different value
 /// @param leased keys that were attached to a lease
+/// @param leftOut the first 100,000 of the keys that were not restored because they had a lease
 /// @param skipped conflicts that the policy left unchanged
 /// @param changedMeanwhile keys left unchanged because another client changed them after the plan
 public record KeyRestoreResult(
@@ -19,6 +22,7 @@ public record KeyRestoreResult(
         long same,
         long different,
         long leased,
+        List<String> leftOut,
         long written,
         long skipped,
         long changedMeanwhile) {
@@ -30,6 +34,7 @@ public record KeyRestoreResult(
                 diff.same(),
                 diff.different().size(),
                 diff.leased(),
+                diff.leftOut(),
                 outcome.written(),
                 outcome.skipped(),
                 outcome.changed());

@@ -125,9 +125,35 @@ public final class KeyRestoreService {
     }
 
     /// Downloads and verifies the data for a target. The caller closes the selection.
+    ///
+    /// @throws OperatorException [Failure#NOT_FOUND] if none of the keys exists at the target
     public Selection select(RestoreTarget target, KeyScope keys, ProgressListener progress)
             throws IOException, InterruptedException {
-        return select(target, keys, ObjectDecoder.DEFAULT, progress);
+        var selection = select(target, keys, ObjectDecoder.DEFAULT, progress);
+        try {
+            if (selection.keys().scopeIsEmpty()) {
+                throw noSuchKey(keys, selection.point());
+            }
+            return selection;
+        } catch (Throwable failed) {
+            selection.close();
+            throw failed;
+        }
+    }
+
+    private OperatorException noSuchKey(KeyScope keys, RestorePoint point) {
+        String problem =
+                switch (keys) {
+                    case KeyScope.Key _ -> keys.text() + " does not exist";
+                    case KeyScope.Prefix(var prefix) when prefix.length == 0 -> "there are no keys";
+                    case KeyScope.Prefix _ -> "there are no " + keys.text();
+                };
+        return ErrorCode.NO_SUCH_KEY.error(
+                "%s at revision %d".formatted(problem, point.revision()),
+                Subcommand.BACKUP_LOG
+                        .on(scope.name())
+                        .withAll(keys.option())
+                        .comment("lists the changes at other revisions"));
     }
 
     /// @param decoder reads the Kubernetes object that a target names, if that is encrypted
