@@ -9,7 +9,6 @@ import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.CommandGroup;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OverrideOptions;
-import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.ManagedCluster;
 
 import org.jspecify.annotations.Nullable;
@@ -44,7 +43,7 @@ public final class RotateCaCommand extends CommandGroup {
             return Optional.empty();
         }
 
-        abstract void run(CaRotationService.Plan plan, ManagedCluster cluster)
+        abstract int run(CaRotationService.Plan plan, ManagedCluster cluster)
                 throws IOException, InterruptedException;
 
         @Override
@@ -74,9 +73,8 @@ public final class RotateCaCommand extends CommandGroup {
                 if (cluster.spec().members() == 1 && !plan.outage()) {
                     warn("the cluster is unavailable while its only member restarts");
                 }
-                run(plan.with(override.applyTo(plan.change())), cluster);
+                return run(plan.with(override.applyTo(plan.change())), cluster);
             }
-            return ExitCode.DONE;
         }
 
         final void warn(String text) {
@@ -118,14 +116,15 @@ public final class RotateCaCommand extends CommandGroup {
         }
 
         @Override
-        void run(CaRotationService.Plan plan, ManagedCluster cluster)
+        int run(CaRotationService.Plan plan, ManagedCluster cluster)
                 throws IOException, InterruptedException {
             if (plan.outage()) {
                 warn(
                         "a CA is outside its validity, so the cluster stays down until the rotation"
                                 + " is finished");
             }
-            execute(plan.change(), prompt("Start the CA rotation"), "CA rotation started");
+            int code =
+                    execute(plan.change(), prompt("Start the CA rotation"), "CA rotation started");
             if (!change.dryRun) {
                 terminal()
                         .next(
@@ -141,6 +140,7 @@ public final class RotateCaCommand extends CommandGroup {
                                                         .nextCommand(cluster.name())
                                                         .comment("after that")));
             }
+            return code;
         }
     }
 
@@ -171,12 +171,12 @@ public final class RotateCaCommand extends CommandGroup {
         }
 
         @Override
-        void run(CaRotationService.Plan plan, ManagedCluster cluster)
+        int run(CaRotationService.Plan plan, ManagedCluster cluster)
                 throws IOException, InterruptedException {
             warn(
                     "every client must trust the CAs in %s, and needs a certificate that was issued after the rotation started"
                             .formatted(plan.bundle()));
-            execute(
+            return execute(
                     plan.change(),
                     () ->
                             terminal()
@@ -208,9 +208,10 @@ public final class RotateCaCommand extends CommandGroup {
         }
 
         @Override
-        void run(CaRotationService.Plan plan, ManagedCluster cluster)
+        int run(CaRotationService.Plan plan, ManagedCluster cluster)
                 throws IOException, InterruptedException {
-            execute(plan.change(), prompt("Roll back the CA rotation"), "CA rotation rolled back");
+            return execute(
+                    plan.change(), prompt("Roll back the CA rotation"), "CA rotation rolled back");
         }
     }
 }

@@ -65,19 +65,21 @@ public final class ClusterDestroyCommand extends ChangeCommand {
             var warning =
                     "This stops cluster \"%s\" and disconnects its clients. Its data is quarantined, not deleted."
                             .formatted(cluster.name());
-            execute(
-                    services()
-                            .clusterChanges()
-                            .planDestroy(
-                                    cluster,
-                                    override.reasonFor(
-                                            SafetyCheck.UNREACHABLE_HOSTS, spec.commandLine())),
-                    () -> terminal.confirmByName(change, confirm, cluster.name(), warning),
-                    subject(cluster) + " destroyed");
+            int code =
+                    execute(
+                            services()
+                                    .clusterChanges()
+                                    .planDestroy(
+                                            cluster,
+                                            override.reasonFor(
+                                                    SafetyCheck.UNREACHABLE_HOSTS,
+                                                    spec.commandLine())),
+                            () -> terminal.confirmByName(change, confirm, cluster.name(), warning),
+                            subject(cluster) + " destroyed");
             if (!change.dryRun) {
                 terminal.next(Subcommand.MEMBER_QUARANTINE_LIST.on(cluster.name()));
             }
+            return code;
         }
-        return ExitCode.DONE;
     }
 }

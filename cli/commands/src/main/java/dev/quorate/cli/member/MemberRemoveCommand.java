@@ -47,8 +47,12 @@ public final class MemberRemoveCommand extends ChangeCommand {
                                     member,
                                     override.reasonFor(
                                             SafetyCheck.UNREACHABLE_HOSTS, spec.commandLine()));
-            execute(plan, prompt("Remove " + member), "Member %s removed".formatted(member));
-            return EvenVoterWarning.warn(terminal(), plan);
+            int code =
+                    execute(
+                            plan,
+                            prompt("Remove " + member),
+                            "Member %s removed".formatted(member));
+            return Math.max(code, EvenVoterWarning.warn(terminal(), plan));
         }
     }
 }
