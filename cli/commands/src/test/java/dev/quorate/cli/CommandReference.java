@@ -153,7 +153,17 @@ final class CommandReference {
     }
 
     private boolean isCommon(Row option) {
-        return Collections.frequency(optionUses, option) >= COMMON_MIN;
+        int uses = Collections.frequency(optionUses, option);
+        if (uses < COMMON_MIN) {
+            return false;
+        }
+        // A command's page names a common option, so the name of a value must have one meaning.
+        boolean hasValue = option.label().matches(".* [A-Z]+");
+        return !hasValue
+                || optionUses.stream()
+                        .filter(other -> other.label().equals(option.label()))
+                        .distinct()
+                        .allMatch(other -> Collections.frequency(optionUses, other) <= uses);
     }
 
     private static Stream<Row> rows(List<Section> sections) {

@@ -122,14 +122,14 @@ class ClientsIT {
                 stateRoot.resolve("nginx.conf"),
                 "load_module %s/usr/lib/nginx/modules/ngx_stream_module.so; pid nginx.pid; events {}\n"
                                 .formatted(programs.root())
-                        + settings("nginx", port));
+                        + settings("nginx", "--listen", BALANCER + ":" + port));
         programs.shell(stateRoot, "nginx -p \"$PWD\" -e nginx.log -c nginx.conf").expect(0);
         assertThat(health(programs, port).expect(0).out()).contains("\"health\":\"true\"");
 
         var web = BALANCER + ":" + freePort();
         Files.writeString(
                 stateRoot.resolve("prometheus.yml"),
-                "global: {scrape_interval: 2s}\n" + settings("prometheus", port));
+                "global: {scrape_interval: 2s}\n" + settings("prometheus"));
         programs.shell(
                         stateRoot,
                         "prometheus --config.file prometheus.yml --storage.tsdb.path tsdb --web.listen-address %s & echo $! >>pids"
@@ -142,16 +142,9 @@ class ClientsIT {
                         assertThat(programs.shell(stateRoot, query).out()).contains(",\"3\"]"));
     }
 
-    private String settings(String format, int port) {
-        return quorate.succeed(
-                        "cluster",
-                        "endpoints",
-                        "prod",
-                        "--format",
-                        format,
-                        "--listen",
-                        BALANCER + ":" + port)
-                .out();
+    private String settings(String... formatAndOptions) {
+        String line = "cluster endpoints prod --format " + String.join(" ", formatAndOptions);
+        return quorate.succeed(line.split(" ")).out();
     }
 
     /// Asks for etcd's health through a load balancer, by the extra DNS name.

@@ -9,7 +9,8 @@ import dev.quorate.app.status.model.DaemonRecipients;
 import dev.quorate.app.systemd.DaemonInstaller.Plan;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.option.ChangeOptions;
+import dev.quorate.cli.option.ConfirmOptions;
+import dev.quorate.cli.option.DurationOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
 
@@ -18,6 +19,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 
 /// Implements `daemon install`.
@@ -50,7 +52,14 @@ public final class DaemonInstallCommand extends BaseCommand {
             description = "Do not copy the variables of the stores and the proxy.")
     private boolean noCredentials;
 
-    @Mixin private ChangeOptions options;
+    @Option(
+            names = "--timeout",
+            paramLabel = "DURATION",
+            converter = DurationOption.class,
+            description = "Time allowed for the daemon to become ready (default: 10m).")
+    private Duration timeout = Duration.ofMinutes(10);
+
+    @Mixin private ConfirmOptions options;
     @Mixin private OutputOptions output;
 
     @Override
@@ -98,7 +107,7 @@ public final class DaemonInstallCommand extends BaseCommand {
         try (var _ =
                 terminal.task(
                         "Waiting for the daemon to reach each cluster and its backup store")) {
-            installer.install(plan, options.timeout);
+            installer.install(plan, timeout);
         }
         if (kit.isPresent()) {
             terminal.note(

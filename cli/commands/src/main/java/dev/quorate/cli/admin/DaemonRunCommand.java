@@ -152,7 +152,14 @@ public final class DaemonRunCommand extends BaseCommand {
 
     /// Returns the exit code of the first failure, or else that of a warning.
     private int runOnce() throws IOException, InterruptedException {
-        for (String option : List.of("--listen", "--tls-cert", "--tls-key", "--log-format")) {
+        for (String option :
+                List.of(
+                        "--listen",
+                        "--tls-cert",
+                        "--tls-key",
+                        "--log-format",
+                        "--identity",
+                        "--recovery-kit")) {
             if (spec.commandLine().getParseResult().hasMatchedOption(option)) {
                 throw usageError(option + " cannot be used with --once");
             }

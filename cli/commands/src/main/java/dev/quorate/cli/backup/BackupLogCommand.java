@@ -60,6 +60,9 @@ public final class BackupLogCommand extends RepositoryCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        if (lines) {
+            givenOptions().refuse("cannot be used with --json-lines", "--output");
+        }
         return deletions == null ? printChanges() : printDeletions(deletions);
     }
 

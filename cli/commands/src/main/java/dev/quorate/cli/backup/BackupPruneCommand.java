@@ -5,8 +5,9 @@ import dev.quorate.Text;
 import dev.quorate.app.backup.PruneService;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.cli.command.AfterOutputException;
-import dev.quorate.cli.option.ChangeOptions;
+import dev.quorate.cli.option.ConfirmOptions;
 import dev.quorate.cli.option.DurationOption;
+import dev.quorate.cli.option.WaitOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Table;
 
@@ -58,13 +59,15 @@ public final class BackupPruneCommand extends RepositoryCommand {
                             + " removes more than half of the backups.")
     private @Nullable String confirm;
 
-    @Mixin private ChangeOptions change;
+    @Mixin private ConfirmOptions change;
+    @Mixin private WaitOptions waiting;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (keep != null && keep < 1) {
             throw usageError("--keep must be at least 1");
         }
+        Duration lockTimeout = waiting.lockTimeout();
         try (var scope = openForWriting()) {
             var service = services().pruning(scope);
             if (!change.dryRun) {
@@ -75,7 +78,7 @@ public final class BackupPruneCommand extends RepositoryCommand {
             if (!change.dryRun && !plan.details().nothingToDo()) {
                 printPlan(plan);
                 confirm(plan, scope.name());
-                result = service.apply(plan, caller(), change.lockTimeout(), terminal());
+                result = service.apply(plan, caller(), lockTimeout, terminal());
                 services().inventory(scope.owner()).refresh(scope.address(), terminal());
             }
             for (var problem : result.done().corrupt()) {

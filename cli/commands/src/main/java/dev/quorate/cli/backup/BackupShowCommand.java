@@ -17,6 +17,7 @@ import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Shows the metadata and contents of a backup.
 @Command(
@@ -47,6 +48,9 @@ public final class BackupShowCommand extends RepositoryCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         summary.validate(spec.commandLine());
+        if (manifestOnly) {
+            givenOptions().refuse("cannot be used with --manifest", "--depth", "--top");
+        }
         var terminal = terminal();
         try (var scope = openForReading().withIdentities(identity.identities())) {
             var service = services().backups(scope);
@@ -78,8 +82,14 @@ public final class BackupShowCommand extends RepositoryCommand {
                     output.format,
                     this::printContents);
             suggestAcceptance(scope, backup.source());
-            return backup.trusted() ? ExitCode.DONE : ExitCode.WARNINGS;
+            boolean lacksSummary = contents.isEmpty() && isSummaryRequested();
+            return backup.trusted() && !lacksSummary ? ExitCode.DONE : ExitCode.WARNINGS;
         }
+    }
+
+    private boolean isSummaryRequested() {
+        return Stream.of("--depth", "--top")
+                .anyMatch(spec.commandLine().getParseResult()::hasMatchedOption);
     }
 
     private void printContents(BackupService.Details details) {

@@ -40,7 +40,7 @@ abstract class RepositoryCommand extends BaseCommand {
 
     /// Opens the repository of a cluster in the state directory.
     final BackupScope.Writable openForWriting() throws IOException {
-        if (!trust.arguments().isEmpty()) {
+        if (trust.isGiven()) {
             throw usageError(
                     "--trust cannot be used here: a command that changes the store trusts only the"
                             + " cluster's own key");

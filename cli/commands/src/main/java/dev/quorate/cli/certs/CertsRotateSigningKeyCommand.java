@@ -2,12 +2,15 @@ package dev.quorate.cli.certs;
 
 import dev.quorate.app.cluster.KitUpdate;
 import dev.quorate.app.takeover.SigningKeyRotation;
-import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.EndorsementView;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.ConfirmOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.LeakOption;
+import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.WaitOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
 
@@ -19,6 +22,7 @@ import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 
 /// Implements `quorate certs rotate-signing-key`.
 @Command(
@@ -34,7 +38,7 @@ import java.nio.file.Path;
             "  quorate certs rotate-signing-key -c prod --recovery-kit prod.kit",
             "  quorate certs rotate-signing-key -c prod --leaked-since now-2d --dry-run"
         })
-public final class CertsRotateSigningKeyCommand extends ChangeCommand {
+public final class CertsRotateSigningKeyCommand extends BaseCommand {
     @Mixin private ClusterOption option;
     @Mixin private LeakOption leak;
 
@@ -54,9 +58,14 @@ public final class CertsRotateSigningKeyCommand extends ChangeCommand {
                             + " outdated.")
     private @Nullable Path kitFile;
 
+    @Mixin private ConfirmOptions change;
+    @Mixin private WaitOptions waiting;
+    @Mixin private OutputOptions output;
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         Terminal terminal = terminal();
+        Duration lockTimeout = waiting.lockTimeout();
         SigningKeyRotation rotation = services().signingKeyRotation();
         var request =
                 new SigningKeyRotation.Request(
@@ -89,11 +98,7 @@ public final class CertsRotateSigningKeyCommand extends ChangeCommand {
                             terminal,
                             () ->
                                     rotation.rotate(
-                                            cluster,
-                                            request,
-                                            change.lockTimeout(),
-                                            caller(),
-                                            terminal));
+                                            cluster, request, lockTimeout, caller(), terminal));
             terminal.print(rotated, output.format, this::printResult);
             kit.report(terminal);
             return rotated.backup().isPresent() ? ExitCode.DONE : ExitCode.WARNINGS;

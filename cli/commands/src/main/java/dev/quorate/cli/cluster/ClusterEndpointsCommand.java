@@ -82,6 +82,7 @@ public final class ClusterEndpointsCommand extends BaseCommand {
             throw usageError(
                     "--cert-dir must be an absolute path without spaces or special characters");
         }
+        refuseOptionsOfOtherFormats();
         var terminal = terminal();
         var variables = environment().variables();
         var named = option.name();
@@ -104,6 +105,19 @@ public final class ClusterEndpointsCommand extends BaseCommand {
                 terminal.next(Subcommand.CLUSTER_STATUS.on(cluster.name()));
             }
             return found.confirmed() ? ExitCode.DONE : ExitCode.WARNINGS;
+        }
+    }
+
+    private void refuseOptionsOfOtherFormats() {
+        if (output.format.document() && !format.equals("list")) {
+            throw usageError("--format %s cannot be used with -o json or yaml".formatted(format));
+        }
+        String problem = "cannot be used with --format " + format;
+        if (!format.matches("haproxy|nginx")) {
+            givenOptions().refuse(problem, "--listen");
+        }
+        if (format.matches("list|nginx")) {
+            givenOptions().refuse(problem, "--cert-dir");
         }
     }
 }

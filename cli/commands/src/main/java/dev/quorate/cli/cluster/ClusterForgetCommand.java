@@ -3,9 +3,12 @@ package dev.quorate.cli.cluster;
 import dev.quorate.Subcommand;
 import dev.quorate.app.adoption.AdoptionOutcome;
 import dev.quorate.app.adoption.ForgetService;
-import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterArgument;
+import dev.quorate.cli.option.ConfirmOptions;
+import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.WaitOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.ManagedCluster;
@@ -16,6 +19,7 @@ import picocli.CommandLine.Mixin;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 
 /// Implements `quorate cluster forget`.
 @Command(
@@ -29,20 +33,25 @@ import java.nio.file.Path;
                     + " state is then moved out of use."
         },
         footer = {"  quorate cluster forget -c prod", "  quorate cluster forget -c prod --yes"})
-public final class ClusterForgetCommand extends ChangeCommand {
+public final class ClusterForgetCommand extends BaseCommand {
     @Mixin private ClusterArgument option;
+    @Mixin private ConfirmOptions change;
+    @Mixin private WaitOptions waiting;
+    @Mixin private OutputOptions output;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        Duration lockTimeout = waiting.lockTimeout();
         try (var cluster = clusters().open(option.required())) {
             return switch (cluster) {
                 case ManagedCluster managed -> retire(managed);
-                case AdoptedCluster adopted -> forget(adopted);
+                case AdoptedCluster adopted -> forget(adopted, lockTimeout);
             };
         }
     }
 
-    private int forget(AdoptedCluster cluster) throws IOException, InterruptedException {
+    private int forget(AdoptedCluster cluster, Duration lockTimeout)
+            throws IOException, InterruptedException {
         var terminal = terminal();
         var service = services().forgetting();
         var active = service.isProtected(cluster);
@@ -62,11 +71,11 @@ public final class ClusterForgetCommand extends ChangeCommand {
                     "Stop monitoring and backing up cluster \"%s\"".formatted(cluster.name()));
         }
         terminal.print(
-                service.forget(cluster, change.lockTimeout(), caller()),
+                service.forget(cluster, lockTimeout, caller()),
                 output.format,
                 _ ->
                         terminal.data(
-                                subject(cluster)
+                                "Cluster \"%s\"".formatted(cluster.name())
                                         + (active
                                                 ? " forgotten; its backups remain"
                                                 : " is already forgotten")));
@@ -98,8 +107,8 @@ public final class ClusterForgetCommand extends ChangeCommand {
                 output.format,
                 _ ->
                         terminal.data(
-                                subject(cluster)
-                                        + " forgotten; its members and backups are unchanged"));
+                                "Cluster \"%s\" forgotten; its members and backups are unchanged"
+                                        .formatted(cluster.name())));
         terminal.remark(
                 "%s still has private keys; delete it before you give up this machine"
                         .formatted(retired));

@@ -1,6 +1,6 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.command.PauseCommand;
 import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.manager.spec.Capability;
 
@@ -22,7 +22,7 @@ import java.io.IOException;
             "  quorate cluster pause -c prod --reason 'network maintenance'",
             "  quorate cluster pause -c prod --reason 'investigating INC-4711' --yes"
         })
-public final class ClusterPauseCommand extends ChangeCommand {
+public final class ClusterPauseCommand extends PauseCommand {
 
     @Option(
             names = "--reason",

@@ -1,6 +1,6 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.command.PauseCommand;
 import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.manager.spec.Capability;
 
@@ -18,7 +18,7 @@ import java.io.IOException;
             "  quorate cluster resume -c prod",
             "  quorate cluster resume -c prod --reason 'maintenance finished' --yes"
         })
-public final class ClusterResumeCommand extends ChangeCommand {
+public final class ClusterResumeCommand extends PauseCommand {
 
     @Option(
             names = "--reason",

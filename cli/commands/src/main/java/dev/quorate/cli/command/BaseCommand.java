@@ -15,6 +15,7 @@ import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.GivenOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.io.DiskReserve;
@@ -238,6 +239,10 @@ public abstract class BaseCommand
         return new CommandSuggester(spec.commandLine(), environment())
                 .rendererForSameStore()
                 .render(remedy);
+    }
+
+    protected final GivenOptions givenOptions() {
+        return new GivenOptions(spec.commandLine());
     }
 
     /// Returns an error for bad arguments, which exits with code 2.

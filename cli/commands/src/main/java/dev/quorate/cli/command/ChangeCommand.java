@@ -3,7 +3,6 @@ package dev.quorate.cli.command;
 import dev.quorate.Text;
 import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.ChangeResult;
-import dev.quorate.app.cluster.PauseService;
 import dev.quorate.app.host.Servers;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.OutputOptions;
@@ -97,24 +96,6 @@ public abstract class ChangeCommand extends BaseCommand {
         if (preview.end() instanceof Refuse refuse) {
             throw new AfterOutputException(refuse.error());
         }
-    }
-
-    /// Confirms and applies a change to the pause settings, unless this is a dry run.
-    protected final int execute(PauseService.Plan plan) throws IOException {
-        var terminal = terminal();
-        if (change.dryRun) {
-            terminal.print(
-                    plan.dryRun(),
-                    output.format,
-                    _ -> terminal.data("Would %s. Nothing was changed.".formatted(plan.action())));
-        } else {
-            terminal.confirm(change, PlanView.capitalized(plan.action()));
-            terminal.print(
-                    services().pauses().apply(plan, caller()),
-                    output.format,
-                    _ -> terminal.data(plan.outcome()));
-        }
-        return ExitCode.DONE;
     }
 
     /// Prints the result of a change, such as `Cluster "prod" created: 3/3 members healthy

@@ -6,12 +6,15 @@ import dev.quorate.app.ResultJson.Items;
 import dev.quorate.app.host.HostTrust;
 import dev.quorate.app.host.Servers;
 import dev.quorate.cli.command.AfterOutputException;
-import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.option.ConfirmOptions;
+import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.SshOptions;
 import dev.quorate.cli.output.ExitCode;
 
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
@@ -35,7 +38,7 @@ import java.util.Optional;
             "  quorate host trust -f prod.yaml",
             "  quorate host trust -c prod --replace h2"
         })
-public final class HostTrustCommand extends ChangeCommand {
+public final class HostTrustCommand extends BaseCommand {
     @ArgGroup private SpecSource source = new SpecSource();
 
     @Option(
@@ -64,6 +67,9 @@ public final class HostTrustCommand extends ChangeCommand {
         return HostTrust.of(
                 clusters(), SshOptions.parse(ssh, Optional.empty(), spec.commandLine()));
     }
+
+    @Mixin private ConfirmOptions change;
+    @Mixin private OutputOptions output;
 
     @Override
     public Integer call() throws IOException, InterruptedException {

@@ -84,6 +84,9 @@ public final class KubeDiffCommand extends ObjectCommand {
         var service = service(objects, fields.presenter());
         var later = end();
         var earlier = start();
+        if (earlier instanceof RestoreTarget.File && later instanceof RestoreTarget.File) {
+            givenOptions().refuseBackupOptions();
+        }
         var report =
                 earlier instanceof RestoreTarget.File || later instanceof RestoreTarget.File
                         ? withKeys(

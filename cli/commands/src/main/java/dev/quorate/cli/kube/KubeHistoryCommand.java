@@ -47,7 +47,7 @@ public final class KubeHistoryCommand extends ObjectCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (file != null) {
-            refuseBackupOptions();
+            givenOptions().refuseBackupOptions();
         }
         var service = service(requireName(object), fields.presenter());
         var query = range.query(KeyScope.all(), services().clock().instant(), spec.commandLine());

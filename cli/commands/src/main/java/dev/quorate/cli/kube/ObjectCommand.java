@@ -142,19 +142,10 @@ abstract class ObjectCommand extends BaseCommand {
             return new RestoreTarget.Latest();
         }
         if (options.file != null) {
-            refuseBackupOptions();
+            givenOptions().refuseBackupOptions();
             return new RestoreTarget.File(options.file);
         }
         return options.target(Optional.empty(), services().clock().instant(), spec.commandLine());
-    }
-
-    final void refuseBackupOptions() {
-        if (Stream.of("--cluster", "--store", "--identity", "--trust", "--recovery-kit")
-                .anyMatch(spec.commandLine().getParseResult()::hasMatchedOption)) {
-            throw usageError(
-                    "--from-file cannot be used with -c, --store, --identity, --trust or"
-                            + " --recovery-kit, which select a cluster's backups");
-        }
     }
 
     /// Opens the cluster's repository, or a temporary one for a file.

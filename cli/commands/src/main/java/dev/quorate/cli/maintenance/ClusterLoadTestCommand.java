@@ -87,6 +87,9 @@ public final class ClusterLoadTestCommand extends ChangeCommand {
                 failover
                         ? clusters().openManaged(option.required())
                         : clusters().open(option.required())) {
+            if (cluster instanceof ManagedCluster) {
+                givenOptions().refuse("applies only to an adopted cluster", "--quota");
+            }
             if (failover) {
                 awaitReady(cluster);
             }

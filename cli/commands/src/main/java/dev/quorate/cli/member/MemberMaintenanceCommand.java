@@ -1,6 +1,6 @@
 package dev.quorate.cli.member;
 
-import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.command.PauseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.DurationOption;
 import dev.quorate.manager.spec.Capability;
@@ -27,7 +27,7 @@ import java.time.Duration;
             "  quorate member maintenance prod-2 --for 2h -c prod",
             "  quorate member maintenance prod-2 --end -c prod"
         })
-public final class MemberMaintenanceCommand extends ChangeCommand {
+public final class MemberMaintenanceCommand extends PauseCommand {
 
     @Parameters(paramLabel = "MEMBER", description = "Member name, ID or host.")
     private String member = "";

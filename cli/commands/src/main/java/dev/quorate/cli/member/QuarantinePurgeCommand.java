@@ -1,8 +1,9 @@
 package dev.quorate.cli.member;
 
 import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.ConfirmOptions;
+import dev.quorate.cli.option.WaitOptions;
 import dev.quorate.cli.output.ExitCode;
 
 import org.jspecify.annotations.Nullable;
@@ -13,6 +14,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
+import java.time.Duration;
 
 /// Implements `quorate member quarantine purge`.
 @Command(
@@ -46,12 +48,14 @@ public final class QuarantinePurgeCommand extends BaseCommand {
     private @Nullable String confirm;
 
     @Mixin private ClusterOption option;
-    @Mixin private ChangeOptions change;
+    @Mixin private ConfirmOptions change;
+    @Mixin private WaitOptions waiting;
 
     @Override
     public Integer call() throws IOException {
         var terminal = terminal();
         var service = services().quarantine();
+        Duration lockTimeout = waiting.lockTimeout();
         try (var cluster = clusters().openManaged(option.required())) {
             var plan = service.planPurge(cluster, host, name);
             if (change.dryRun) {
@@ -69,7 +73,7 @@ public final class QuarantinePurgeCommand extends BaseCommand {
             } else {
                 terminal.confirm(change, "Permanently delete %s on %s".formatted(name, host));
             }
-            service.apply(plan, change.lockTimeout(), caller());
+            service.apply(plan, lockTimeout, caller());
             terminal.data("Deleted %s on %s".formatted(name, host));
         }
         return ExitCode.DONE;

@@ -104,7 +104,9 @@ public final class OverrideOptions {
             }
             overridden.add(offered.get(names.indexOf(check)));
         }
-        if (!overridden.isEmpty()) {
+        if (overridden.isEmpty()) {
+            new GivenOptions(commandLine).refuse("requires --override", "--reason");
+        } else {
             requireReason(commandLine);
         }
         return overridden;

@@ -1,6 +1,8 @@
 package dev.quorate.cli.option;
 
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 import java.time.Duration;
 
@@ -19,7 +21,15 @@ public final class WaitOptions {
             converter = DurationOption.class)
     private Duration timeout = Duration.ofMinutes(10);
 
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec command;
+
     public Duration lockTimeout() {
-        return wait ? timeout : Duration.ZERO;
+        if (wait) {
+            return timeout;
+        }
+        new GivenOptions(command.commandLine())
+                .refuse("requires --wait; it limits only the wait for the lock", "--timeout");
+        return Duration.ZERO;
     }
 }

@@ -6,8 +6,8 @@ import dev.quorate.app.restore.KeyRestoreService;
 import dev.quorate.app.restore.SourceEncryption;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Terminal;
-import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.ConfirmOptions;
 import dev.quorate.cli.option.DiskReserveOption;
 import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.IdentityOption;
@@ -102,7 +102,7 @@ public final class RestoreKeysCommand extends BaseCommand {
     @Mixin private IdentityOption identity;
     @Mixin private TrustOption trust;
     @Mixin private HistoryOptions history;
-    @Mixin private ChangeOptions change;
+    @Mixin private ConfirmOptions change;
     @Mixin private OverrideOptions override;
     @Mixin private OutputOptions output;
     @Mixin DiskReserveOption reserve;
@@ -111,6 +111,11 @@ public final class RestoreKeysCommand extends BaseCommand {
     public Integer call() throws IOException, InterruptedException {
         if (file != null && into != null) {
             throw usageError("--to-file and --into cannot be used together");
+        }
+        if (into == null) {
+            givenOptions().refuse("requires --into", "--on-conflict", "--confirm");
+        } else {
+            givenOptions().refuse("cannot be used with --into", "--values");
         }
         var wanted =
                 target.target(Optional.empty(), services().clock().instant(), spec.commandLine());

@@ -11,6 +11,7 @@ import dev.quorate.cli.command.KitInput;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.EtcdVersionOption;
+import dev.quorate.cli.option.GivenOptions;
 import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.TargetOptions;
@@ -34,7 +35,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /// The options that `restore plan` and `restore run` share.
 final class RestoreOptions {
@@ -129,13 +129,12 @@ final class RestoreOptions {
                 Optional.ofNullable(version)
                         .map(text -> EtcdVersionOption.parse(text, commandLine));
         var destination = destination(commandLine);
-        if (target.fromFile != null
-                && Stream.of("--cluster", "--store", "--identity", "--trust", "--recovery-kit")
-                        .anyMatch(commandLine.getParseResult()::hasMatchedOption)) {
-            throw new ParameterException(
-                    commandLine,
-                    "--from-file cannot be used with -c, --store, --identity, --trust or"
-                            + " --recovery-kit, which select a cluster's backups");
+        var given = new GivenOptions(commandLine);
+        if (target.fromFile != null) {
+            given.refuseBackupOptions();
+        }
+        if (as == null) {
+            given.refuse("requires --as", "--ca-dir");
         }
         return new RestoreRequest(
                 target(now, commandLine), destination, etcdVersion, noBump, keepHistory);
