@@ -3,6 +3,8 @@ package dev.quorate.tests.local.restores;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
+
 import dev.quorate.Clock;
 import dev.quorate.backup.archiver.ArchiveSettings;
 import dev.quorate.backup.archiver.ClusterArchiver;
@@ -30,8 +32,11 @@ import dev.quorate.tests.support.EtcdTestBinaries;
 import dev.quorate.tests.support.Etcdctl;
 import dev.quorate.tests.support.InProcessCli;
 
+import io.etcd.jetcd.api.KVGrpc;
 import io.etcd.jetcd.api.LeaseGrantRequest;
 import io.etcd.jetcd.api.LeaseGrpc;
+import io.etcd.jetcd.api.PutRequest;
+import io.grpc.ManagedChannel;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 
@@ -51,6 +56,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Gatherers;
+import java.util.stream.LongStream;
 
 /// Runs an archived cluster named `dev`, and records its keys at many revisions as the expected
 /// results of restores.
@@ -115,6 +122,10 @@ final class RestoreFixture implements AutoCloseable {
 
     /// Starts the archiver.
     void startArchiver() throws Exception {
+        startArchiver(SETTINGS);
+    }
+
+    void startArchiver(ArchiveSettings settings) throws Exception {
         var archiver =
                 ClusterArchiver.of(
                         cluster,
@@ -125,7 +136,7 @@ final class RestoreFixture implements AutoCloseable {
                                 "test",
                                 () -> {},
                                 Clock.of(InstantSource.system())),
-                        SETTINGS);
+                        settings);
         var thread =
                 Thread.ofVirtual()
                         .start(() -> {
@@ -211,29 +222,66 @@ final class RestoreFixture implements AutoCloseable {
 
     /// Grants a lease with a given ID, which etcdctl cannot do.
     void grant(long lease, long seconds) throws IOException {
-        var tls = ManagedCluster.tls(cluster.pki());
-        var channel =
-                NettyChannelBuilder.forTarget(endpoint(cluster).toString())
-                        .sslContext(
-                                GrpcSslContexts.forClient()
-                                        .trustManager(tls.caFile().orElseThrow().toFile())
-                                        .keyManager(
-                                                tls.client().orElseThrow().certFile().toFile(),
-                                                tls.client().orElseThrow().keyFile().toFile())
-                                        .build())
-                        .build();
+        var channel = channel();
         try {
-            var _ =
-                    LeaseGrpc.newBlockingStub(channel)
-                            .withDeadlineAfter(DEADLINE)
-                            .leaseGrant(
-                                    LeaseGrantRequest.newBuilder()
-                                            .setID(lease)
-                                            .setTTL(seconds)
-                                            .build());
+            grant(channel, lease, seconds);
         } finally {
             channel.shutdownNow();
         }
+    }
+
+    /// Grants the leases 1 to `count`, and attaches a key to each.
+    void grantWithKeys(int count, long seconds) throws IOException {
+        var channel = channel();
+        try {
+            var _ =
+                    LongStream.rangeClosed(1, count)
+                            .boxed()
+                            .gather(
+                                    Gatherers.mapConcurrent(
+                                            200,
+                                            lease -> {
+                                                grant(channel, lease, seconds);
+                                                return KVGrpc.newBlockingStub(channel)
+                                                        .withDeadlineAfter(DEADLINE)
+                                                        .put(
+                                                                PutRequest.newBuilder()
+                                                                        .setKey(
+                                                                                ByteString
+                                                                                        .copyFromUtf8(
+                                                                                                "session/"
+                                                                                                        + lease))
+                                                                        .setLease(lease)
+                                                                        .build());
+                                            }))
+                            .toList();
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    private static void grant(ManagedChannel channel, long lease, long seconds) {
+        var _ =
+                LeaseGrpc.newBlockingStub(channel)
+                        .withDeadlineAfter(DEADLINE)
+                        .leaseGrant(
+                                LeaseGrantRequest.newBuilder()
+                                        .setID(lease)
+                                        .setTTL(seconds)
+                                        .build());
+    }
+
+    private ManagedChannel channel() throws IOException {
+        var tls = ManagedCluster.tls(cluster.pki());
+        return NettyChannelBuilder.forTarget(endpoint(cluster).toString())
+                .sslContext(
+                        GrpcSslContexts.forClient()
+                                .trustManager(tls.caFile().orElseThrow().toFile())
+                                .keyManager(
+                                        tls.client().orElseThrow().certFile().toFile(),
+                                        tls.client().orElseThrow().keyFile().toFile())
+                                .build())
+                .build();
     }
 
     /// Runs etcdctl against another cluster in the same state directory.

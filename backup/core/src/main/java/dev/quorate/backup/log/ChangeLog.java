@@ -29,6 +29,7 @@ import dev.quorate.backup.log.LogCatalog.Unusable;
 import dev.quorate.backup.log.SegmentFetcher.FooterResult;
 import dev.quorate.backup.log.segment.ChainHash;
 import dev.quorate.backup.log.segment.HashKvSample;
+import dev.quorate.backup.log.segment.LeaseGrant;
 import dev.quorate.backup.log.segment.LocalSegment;
 import dev.quorate.backup.log.segment.SegmentException;
 import dev.quorate.backup.store.BackupStore;
@@ -304,6 +305,19 @@ public final class ChangeLog {
         var file = scratch.newFile();
         try (var cursor = fetcher.read(fetcher.fetch(entry, file))) {
             return cursor.samples();
+        } finally {
+            Files.deleteIfExists(file);
+        }
+    }
+
+    /// Downloads a segment and returns its lease records.
+    public List<LeaseGrant> leases(Entry entry, ScratchDirectory scratch) throws IOException {
+        var file = scratch.newFile();
+        try (var cursor = fetcher.read(fetcher.fetch(entry, file))) {
+            while (cursor.nextRevision()) {
+                // The lease records follow the last revision.
+            }
+            return cursor.leases();
         } finally {
             Files.deleteIfExists(file);
         }

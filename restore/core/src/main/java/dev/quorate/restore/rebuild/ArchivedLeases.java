@@ -54,6 +54,13 @@ public record ArchivedLeases(Map<Long, Long> seconds, Set<Long> alive) implement
         return new ArchivedLeases(seconds, found.keySet());
     }
 
+    /// Returns a copy that also knows these TTLs.
+    ArchivedLeases withTtls(Map<Long, Long> more) {
+        var all = new HashMap<>(seconds);
+        all.putAll(more);
+        return new ArchivedLeases(all, alive);
+    }
+
     @Override
     public OptionalLong grantedSeconds(long lease) {
         var granted = seconds.get(lease);

@@ -50,6 +50,7 @@ public record ContentSummary(
     /// Builds the summary from the live keys.
     static final class Counter implements EntryVisitor {
         private final StagedInputs inputs;
+        private final ArchivedLeases archived;
         private final Set<Long> inSnapshot = new HashSet<>();
         private final Set<KubernetesEncryptionKey> encryptionKeys = new TreeSet<>();
         private final Set<Long> leases = new HashSet<>();
@@ -61,8 +62,9 @@ public record ContentSummary(
             private long count;
         }
 
-        Counter(StagedInputs inputs) throws IOException {
+        Counter(StagedInputs inputs) throws IOException, InterruptedException {
             this.inputs = inputs;
+            this.archived = inputs.leases();
             inputs.base().forEachLease(lease -> inSnapshot.add(lease.id()));
         }
 
@@ -76,7 +78,7 @@ public record ContentSummary(
                 return;
             }
             leases.add(lease);
-            if (!inSnapshot.contains(lease) && inputs.leases().grantedSeconds(lease).isEmpty()) {
+            if (!inSnapshot.contains(lease) && archived.grantedSeconds(lease).isEmpty()) {
                 AttachedKeys attached = assumed.computeIfAbsent(lease, _ -> new AttachedKeys());
                 attached.count++;
                 if (attached.first.size() < KEYS_MAX) {

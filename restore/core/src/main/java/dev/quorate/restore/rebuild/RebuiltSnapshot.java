@@ -41,7 +41,7 @@ public record RebuiltSnapshot(
             throws IOException, InterruptedException {
         try (var sample = new BackgroundTask<>("rebuild-check", () -> compare(inputs))) {
             var counter = new ContentSummary.Counter(inputs);
-            var rebuilt = options.applyTo(inputs.rebuild()).writeTo(target, trailer, counter);
+            var rebuilt = options.applyTo(inputs.restoredData()).writeTo(target, trailer, counter);
             try {
                 requireDigest(inputs, rebuilt);
                 return new RebuiltSnapshot(

@@ -24,11 +24,13 @@ import java.util.Optional;
 ///
 /// @param chain the chain that was used; differs from the plan if a segment was corrupt
 /// @param spool empty if the snapshot alone is enough; the caller closes it
+/// @param lastRevisionRead the end of the last segment, which may be after the target
 /// @param samples the HashKV samples in the segments
 record StagedChanges(
         RestoreChain chain,
         Optional<EventSpool> spool,
         ArchivedLeases leases,
+        long lastRevisionRead,
         List<HashKvSample> samples) {
     /// @param file created if there are changes; the caller deletes it
     /// @throws OperatorException [Failure#MISMATCH] if no chain leads to the revision
@@ -40,7 +42,7 @@ record StagedChanges(
             TransferListener listener)
             throws IOException {
         if (chain.segments().isEmpty()) {
-            return new StagedChanges(chain, Optional.empty(), ArchivedLeases.NONE, List.of());
+            return new StagedChanges(chain, Optional.empty(), ArchivedLeases.NONE, 0, List.of());
         }
         source.log().requireDecryptable(chain.segments());
         listener.started(
@@ -66,6 +68,7 @@ record StagedChanges(
                                                 cursor.leases(),
                                                 chain.base().manifest().takenAt(),
                                                 spool.received())),
+                        cursor.revision(),
                         samples(chain, cursor));
             } catch (OperatorException ends) {
                 if (cursor.unusable().isEmpty()) {

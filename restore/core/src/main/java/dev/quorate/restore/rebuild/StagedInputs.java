@@ -30,16 +30,24 @@ public final class StagedInputs implements AutoCloseable {
     /// A smaller snapshot arrives at once, and the progress of the changes says more.
     private static final long OVERLAPPED_BYTES_MIN = 1 << 20;
 
+    private final RestoreRepository repository;
+    private final ScratchDirectory directory;
+    private final TransferListener notices;
     private final Path baseFile;
     private final Path eventFile;
     private @Nullable SnapshotFile base;
     private @Nullable StagedChanges changes;
+    private @Nullable ArchivedLeases leases;
     private OptionalLong baseDigest = OptionalLong.empty();
     private boolean mismatchAllowed;
 
-    private StagedInputs(Path baseFile, Path eventFile) {
-        this.baseFile = baseFile;
-        this.eventFile = eventFile;
+    private StagedInputs(
+            RestoreRepository repository, ScratchDirectory directory, TransferListener notices) {
+        this.repository = repository;
+        this.directory = directory;
+        this.notices = notices;
+        this.baseFile = directory.newFile();
+        this.eventFile = directory.newFile();
     }
 
     /// @param scratch must have room for the uncompressed inputs
@@ -50,7 +58,7 @@ public final class StagedInputs implements AutoCloseable {
             ScratchDirectory scratch,
             TransferListener listener)
             throws IOException, InterruptedException {
-        var inputs = new StagedInputs(scratch.newFile(), scratch.newFile());
+        var inputs = new StagedInputs(source, scratch, listener.onlyNotices());
         try {
             inputs.download(source, chain, scratch, listener);
             return inputs;
@@ -160,18 +168,40 @@ public final class StagedInputs implements AutoCloseable {
         return mismatchAllowed;
     }
 
-    ArchivedLeases leases() {
-        return changes().leases();
+    /// Returns the archive's leases. The first call may download more segments, which a reader of
+    /// keys does not need.
+    ArchivedLeases leases() throws IOException, InterruptedException {
+        if (leases == null) {
+            leases = repository.leases().isPresent() ? repository.leases().get() : findLeases();
+        }
+        return leases;
     }
 
-    /// Returns the keyspace at the target revision, with its history and leases and without the
-    /// source's alarms.
+    private ArchivedLeases findLeases() throws IOException, InterruptedException {
+        RestoreChain chain = chain();
+        ArchivedLeases inChain = changes().leases();
+        var unknown = LeasesWithoutTtl.in(rebuild(), chain.base().manifest().revision(), inChain);
+        if (unknown.ids().isEmpty()) {
+            return inChain;
+        }
+        // A truncated snapshot lacks the leases that ended before it, and needs no segment.
+        long after =
+                chain.segments().isEmpty()
+                        ? unknown.firstRevision() - 1
+                        : changes().lastRevisionRead();
+        return inChain.withTtls(
+                new RemainingLeaseTtls(repository, chain, unknown.ids(), directory)
+                        .search(after, notices));
+    }
+
+    /// Returns the keys at the target revision, with their history.
     public Rebuild rebuild() {
-        return Rebuild.from(base())
-                .events(changes().events())
-                .upTo(chain().revision())
-                .leases(leases(), LEASE_SECONDS_ASSUMED)
-                .withoutAlarms();
+        return Rebuild.from(base()).events(changes().events()).upTo(chain().revision());
+    }
+
+    /// Returns the data that a restore writes: with the leases, and without the source's alarms.
+    Rebuild restoredData() throws IOException, InterruptedException {
+        return rebuild().leases(leases(), LEASE_SECONDS_ASSUMED).withoutAlarms();
     }
 
     /// Returns the HashKV samples up to the target, by revision.
