@@ -137,7 +137,7 @@ public final class Archiver {
                 start(threads, sampler::run);
                 start(threads, sampler::runForSamples);
                 start(threads, sampler::runForUsers);
-                start(threads, () -> leases.run(this::followed));
+                start(threads, this::fetchLeases);
                 start(threads, cleaner::run);
                 start(threads, this::runAudits);
                 archive();
@@ -599,6 +599,16 @@ public final class Archiver {
                 setup.settings(),
                 progress,
                 setup.clock());
+    }
+
+    /// Asks for the TTLs of leases until interrupted.
+    void fetchLeases() throws InterruptedException {
+        leases.run(this::followed);
+    }
+
+    /// Polls the users and roles once, and takes a snapshot if they have changed.
+    void pollUsers() throws EtcdException, IOException, InterruptedException {
+        newSampler().auth(progress.endpoint().orElseThrow());
     }
 
     /// Polls the revision and audits the chain once, as two threads of [#run] do regularly.

@@ -140,7 +140,7 @@ final class ClusterSampler {
         }
     }
 
-    private void auth(Endpoint endpoint) throws EtcdException, IOException, InterruptedException {
+    void auth(Endpoint endpoint) throws EtcdException, IOException, InterruptedException {
         var seen = changes.auth(endpoint, settings.timeout());
         progress.auth(seen);
         try {

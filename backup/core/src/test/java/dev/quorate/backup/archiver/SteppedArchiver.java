@@ -22,6 +22,15 @@ public final class SteppedArchiver {
         archiver.poll();
     }
 
+    public void pollUsers() throws EtcdException, IOException, InterruptedException {
+        archiver.pollUsers();
+    }
+
+    /// Runs until interrupted, so it needs a thread of its own.
+    public void fetchLeases() throws InterruptedException {
+        archiver.fetchLeases();
+    }
+
     /// Watches the cluster until the archiver is stopped, for example by the fake watch.
     public void archive() throws IOException, InterruptedException {
         archiver.archive();
