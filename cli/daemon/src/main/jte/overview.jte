@@ -16,7 +16,7 @@
     @if(rows.isEmpty())
       <h2>No clusters yet</h2>
       <p>Back up the etcd that runs on this machine:</p>
-      @template.command(Subcommand.CLUSTER_ADOPT.on("prod").with("--discover"))
+      @template.command(Subcommand.CLUSTER_ADOPT.on("prod").with("--discover", "--store", "ADDRESS"))
       <p>Or create a cluster:</p>
       @template.command(Subcommand.CLUSTER_CREATE.on("dev").with("--local", 3))
     @else

@@ -21,7 +21,7 @@ cluster:
   #     endpoints: ["http://etcd.example.com:2379"]   # required for any other etcd in endpoints mode
   #   backup:
   #     store: s3://etcd-backups                      # required, unless rbac.restoreStatefulSet is set
-  #     encryption: {recipients: [age1...]}           # required in controlPlane mode
+  #     encryption: {recipients: [age1...]}           # required for S3 and Azure, or {enabled: false} in endpoints mode
   spec: {}
 
 signingKey:

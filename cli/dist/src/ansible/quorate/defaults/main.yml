@@ -4,4 +4,4 @@ quorate_packages: []
 quorate_adopt: {}
 quorate_spec: {}
 quorate_credentials: {}
-quorate_keep_kit_on_host: false
+quorate_keep_kit_on_host: true

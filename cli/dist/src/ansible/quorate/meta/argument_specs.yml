@@ -18,10 +18,10 @@ argument_specs:
         required: true
       quorate_keep_kit_on_host:
         description:
-          - Copy a new recovery kit to the controller, and keep it on the host too. Use this if the controller is temporary.
-          - The kit gives full control of the cluster, and is lost with the host. Save it elsewhere, and delete it there.
+          - Keep a new recovery kit on the host after it was copied to the controller, which may be temporary.
+          - The kit gives full control of the cluster. Once it is in a safe place, set this to V(false) to delete it on the host.
         type: bool
-        default: false
+        default: true
       quorate_packages:
         description: The C(.deb) files on the controller to install. Leave it empty if Quorate is installed in another way.
         type: list

@@ -4,7 +4,7 @@
     path: "{{ quorate_host_kit }}"
   register: quorate_new_kit
 
-- name: Report that the recovery kit would be moved
+- name: Report that the recovery kit would be saved
   ansible.builtin.debug:
     msg: "Would {{ 'copy' if quorate_keep_kit_on_host | bool else 'move' }} {{ quorate_host_kit }} to the controller."
   changed_when: true
@@ -12,7 +12,7 @@
     - quorate_new_kit.stat.exists and ansible_check_mode
     - not (quorate_keep_kit_on_host | bool and quorate_recovery_kit is file)
 
-- name: Move the recovery kit
+- name: Save the recovery kit
   when: quorate_new_kit.stat.exists and not ansible_check_mode
   vars:
     quorate_kit_text: "{{ quorate_kit_file.content | b64decode }}"

@@ -47,7 +47,7 @@
       register: quorate_protection
   always:
     # A command that fails may already have encrypted backups for a new kit.
-    - name: Move a new recovery kit to the controller
+    - name: Copy a new recovery kit to the controller
       ansible.builtin.include_tasks: kit.yml
 
 - name: Run the daemon

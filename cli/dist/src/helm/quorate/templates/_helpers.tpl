@@ -115,6 +115,18 @@ file:///var/lib/quorate/store
 {{- with dig "backup" "azure" "endpoint" "" .Values.cluster.spec }} --azure-endpoint {{ . }}{{ end }}
 {{- end }}
 
+{{/* Not empty if a store is in S3 or Azure, and the spec does not say whether to encrypt. */}}
+{{- define "quorate.encryptionUndecided" -}}
+{{- $backup := dig "backup" dict .Values.cluster.spec }}
+{{- $stores := list (include "quorate.store" .) }}
+{{- if dig "secondary" "enabled" true $backup }}
+  {{- $stores = append $stores (dig "secondary" "store" "" $backup) }}
+{{- end }}
+{{- if and (dig "encryption" "enabled" true $backup) (not (include "quorate.encrypted" .)) }}
+  {{- range $stores }}{{ if and . (not (hasPrefix "file://" .)) }}true{{ end }}{{ end }}
+{{- end }}
+{{- end }}
+
 {{/* Not empty if new backups are encrypted. */}}
 {{- define "quorate.encrypted" -}}
 {{- $encryption := dig "backup" "encryption" dict .Values.cluster.spec }}

@@ -10,10 +10,10 @@
 {{- end }}
 
 {{- $store := include "quorate.store" . }}
+{{- $installed := lookup "v1" "ConfigMap" .Release.Namespace (include "quorate.name" .) | dig "data" "cluster.yaml" "" | fromYaml }}
+{{- $before := dig "spec" "backup" "store" "" $installed }}
 {{- if not $store }}
   {{- /* An upgrade without --reuse-values must not end the backups. */}}
-  {{- $installed := lookup "v1" "ConfigMap" .Release.Namespace (include "quorate.name" .) | dig "data" "cluster.yaml" "" | fromYaml }}
-  {{- $before := dig "spec" "backup" "store" "" $installed }}
   {{- if and $before (ne $before (include "quorate.scratchStore" .)) }}
     {{- $problems = append $problems (printf "cluster.spec.backup.store: required, because this release backs up to %s; add --reuse-values" $before) }}
   {{- else if or $spec.backup $spec.drills $spec.objectives .Values.store.existingSecret .Values.identity.existingSecret }}
@@ -29,6 +29,14 @@
   {{- end }}
   {{- if not $durable }}
     {{- $problems = append $problems (printf "cluster.spec.backup.%s: %s would be deleted with the pod; use s3://, azure://, or a directory in extraVolumeMounts" $value $url) }}
+  {{- end }}
+{{- end }}
+
+{{- if and (ne .Values.mode "controlPlane") (include "quorate.encryptionUndecided" .) }}
+  {{- /* Only the pod can tell whether an earlier key has a repository. It refuses the uploads to a new one. */}}
+  {{- $hasKey := or .Values.signingKey.existingSecret (lookup "v1" "Secret" .Release.Namespace (include "quorate.keySecret" .)) }}
+  {{- if or (not $hasKey) (eq $before (include "quorate.scratchStore" .)) }}
+    {{- $problems = append $problems "cluster.spec.backup.encryption.recipients: required for a new repository, because the backups contain every secret in etcd; see docs/start/helm.md, or set cluster.spec.backup.encryption.enabled=false" }}
   {{- end }}
 {{- end }}
 

@@ -111,6 +111,7 @@ final class FakeFleet {
                                 Optional.empty(),
                                 Optional.empty(),
                                 List.of(),
+                                false,
                                 List.of(),
                                 Optional.empty(),
                                 Optional.empty(),

@@ -1,6 +1,7 @@
 package dev.quorate.tests.support;
 
 import dev.quorate.Checkout;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.spec.local.TestPorts;
 
 import org.jspecify.annotations.Nullable;
@@ -55,6 +56,17 @@ public final class Quorate implements AfterEachCallback, AfterAllCallback {
     /// @param variables environment variables for every command
     public static Quorate forTheClass(Map<String, String> variables) {
         return new Quorate(true, variables);
+    }
+
+    /// Creates a store in the state directory, and returns its address. An adoption must name one.
+    public String localStore() {
+        Path store = stateRoot().resolve("store");
+        try {
+            DurableFiles.directory(store);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return "file://" + store;
     }
 
     /// Returns `QUORATE_HOME`, creating it on first use.

@@ -48,6 +48,7 @@ final class HelpLayout {
     private static final Map<String, String> BY_NAME =
             Map.ofEntries(
                     Map.entry("--recipient", "Encryption and signatures"),
+                    Map.entry("--no-encryption", "Encryption and signatures"),
                     Map.entry("--recovery-kit", "Encryption and signatures"),
                     Map.entry("--deleted-before", "Restore target"),
                     Map.entry("--from-file", "Restore target"),
@@ -153,7 +154,7 @@ final class HelpLayout {
                     "--(to-)?s3-(region|path-style|ca|profile|sse|kms-key-id|storage-class)",
                     "(?!cluster (adopt|create)).* --s3-endpoint",
                     "--(to-)?azure-endpoint",
-                    "--(store-time|trust|recipient|escrow-recipient)",
+                    "--(store-time|trust|recipient|escrow-recipient|no-encryption)",
                     "--(branch|allow-mismatch|files-at|accept-file|from-cluster|deleted-before)",
                     "(?!certs ).* --ca-dir",
                     "--(no-bump|keep-history|etcd-prefix|all-fields|quiet-period)",

@@ -54,7 +54,7 @@ class KubeadmNodesIT {
 
         var unknown = run(adopt + first.address()).expectRefusal(15, "is not trusted");
         run(remedy(unknown.err(), "host trust") + " --yes").expect(0);
-        run(adopt + first.address() + " --dry-run").expect(0);
+        run(adopt + first.address() + " --dry-run --store file://" + directory).expect(0);
         assertThat(state).doesNotExist();
 
         var adopted = run(adopt + first.address() + " --store file://" + directory).expect(0);

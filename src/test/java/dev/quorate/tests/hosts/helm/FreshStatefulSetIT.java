@@ -103,7 +103,7 @@ class FreshStatefulSetIT {
                                 cluster:
                                   spec:
                                     external: {statefulSet: {name: etcd}}
-                                    backup: {encryption: {recipients: [BACKUP_RECIPIENT]}, escrow: {recipients: [ESCROW_RECIPIENT]}}
+                                    backup: {encryption: {enabled: true, recipients: [BACKUP_RECIPIENT]}, escrow: {recipients: [ESCROW_RECIPIENT]}}
                                 """)
                         .withRecipientsOf(Files.readString(directory.resolve("prod.kit")))
                         .text();

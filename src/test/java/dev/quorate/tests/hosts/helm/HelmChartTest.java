@@ -47,7 +47,7 @@ class HelmChartTest {
                 cluster:
                   spec:
                     external: {endpoints: ["https://etcd.milvus.svc:2379"]}
-                    backup: {store: "s3://etcd-backups"}
+                    backup: {store: "s3://etcd-backups", encryption: {enabled: false}}
                 """);
         Files.writeString(
                 directory.resolve("controlPlane"),
@@ -258,7 +258,9 @@ class HelmChartTest {
         "bitnami, my-release-etcd, true"
     })
     void exampleNeedsNoEndpointAndAllowsARestore(String example, String name, boolean password) {
-        var objects = render("-f $CHART/examples/%s.yaml".formatted(example));
+        var objects = render(example(example));
+
+        assertThat(spec(objects).backup().recipients()).containsExactly(RECIPIENT);
         var external = spec(objects).access();
 
         assertThat(external.endpoints())
@@ -267,12 +269,30 @@ class HelmChartTest {
         assertThat(only(objects, "Role").toString()).contains(name, "pods/log");
     }
 
+    private static String example(String name) {
+        return "-f $CHART/examples/%s.yaml --set 'cluster.spec.backup.encryption.recipients={%s}'"
+                .formatted(name, RECIPIENT);
+    }
+
+    /// Only the pod knows whether the key has a repository, which must continue.
+    @Test
+    void warnsOfAMissingChoiceOfEncryptionWithAnExistingKey() {
+        String install =
+                "helm install prod $CHART --dry-run=client -f endpoints --set"
+                        + " signingKey.existingSecret=key";
+
+        assertThat(workstation.succeed(install + ",cluster.spec.backup.encryption=null"))
+                .contains("a new repository gets NO BACKUPS");
+        assertThat(workstation.succeed(install)).doesNotContain("NO BACKUPS");
+    }
+
     @Test
     void derivedEndpointFollowsTheNamespaceAndTls() {
         var objects =
                 render(
-                        "-f $CHART/examples/milvus.yaml --set"
-                            + " cluster.spec.external.statefulSet.namespace=db,etcd.tlsSecret=client");
+                        example("milvus")
+                                + " --set"
+                                + " cluster.spec.external.statefulSet.namespace=db,etcd.tlsSecret=client");
 
         assertThat(spec(objects).access().endpoints())
                 .containsExactly(URI.create("https://my-release-etcd.db.svc:2379"));
@@ -378,6 +398,7 @@ class HelmChartTest {
                     repair       | rbac.restoreStatefulSet=false                   | without backups, set rbac.restoreStatefulSet=true
                     repair       | store.existingSecret=store                      | cluster.spec.backup.store: required, because
                     repair       | cluster.spec.backup.retention.keep=3            | cluster.spec.backup.store: required, because
+                    endpoints    | cluster.spec.backup.encryption=null             | cluster.spec.backup.encryption.recipients: required for a new repository
                     endpoints    | mode=controlPlane                               | cluster.spec.backup.encryption.recipients: required
                     controlPlane | cluster.spec.backup.encryption.enabled=false    | cluster.spec.backup.encryption.recipients: required
                     controlPlane | cluster.spec.drills.cron=0 2 * * 0              | identity.existingSecret: required

@@ -7,6 +7,7 @@ import static dev.quorate.tests.local.adoption.SnapshotComparison.keysIn;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.tests.local.alerts.Receiver;
 import dev.quorate.tests.local.installation.Guide;
 import dev.quorate.tests.local.installation.PageReader;
@@ -178,6 +179,12 @@ class HelmInstallIT {
                         .with("=ACCESS_KEY", "=" + MinioServer.ROOT.accessKeyId())
                         .with("=SECRET_KEY", "=" + MinioServer.ROOT.secretAccessKey())
                         .with("image: IMAGE", "image: " + kubernetes.image())
+                        .with(
+                                "BACKUP_RECIPIENT",
+                                AgeIdentities.of(List.of(AgeIdentities.generate()))
+                                        .recipients()
+                                        .texts()
+                                        .getFirst())
                         .with(
                                 "store: s3://etcd-backups",
                                 "store: %s\n        s3: {endpoint: '%s', pathStyle: true}"

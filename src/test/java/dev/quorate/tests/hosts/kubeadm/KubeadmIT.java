@@ -22,6 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -54,7 +56,7 @@ class KubeadmIT {
             var adopted =
                     run(
                                     node,
-                                    "quorate cluster adopt prod --discover --store s3://etcd-backups --s3-endpoint %s --s3-path-style --yes"
+                                    "quorate cluster adopt prod --discover --store s3://etcd-backups --s3-endpoint %s --s3-path-style --no-encryption --yes"
                                             .formatted(s3.endpoint()))
                             .expect(0);
             assertThat(adopted.out())
@@ -193,7 +195,7 @@ class KubeadmIT {
                 .out();
     }
 
-    private void adoptsOverSsh(TestHosts hosts) {
+    private void adoptsOverSsh(TestHosts hosts) throws IOException {
         var login = TestHosts.USER + "@" + hosts.host(1).address();
         quorate.succeed("host", "trust", "--ssh", login, "--yes");
         var adopted =
@@ -205,6 +207,7 @@ class KubeadmIT {
                         login,
                         "--ssh-key",
                         hosts.identityFile().toString(),
+                        "--store=file://" + Files.createDirectories(directory.resolve("store")),
                         "--yes");
         assertThat(adopted.err())
                 .contains(

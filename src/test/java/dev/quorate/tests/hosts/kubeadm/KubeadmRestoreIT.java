@@ -83,6 +83,7 @@ public class KubeadmRestoreIT {
                     installation: kubeadm
                   ssh: {user: %3$s, identityFile: %4$s, knownHosts: %5$s}
                   hosts: [%6$s]
+                  backup: {store: "%7$s"}
                 """
                         .formatted(
                                 hosts.host(1).address(),
@@ -94,7 +95,8 @@ public class KubeadmRestoreIT {
                                         .map(at ->
                                                 "{name: %s, address: %s}"
                                                         .formatted(at.name(), at.address()))
-                                        .collect(Collectors.joining(", ")));
+                                        .collect(Collectors.joining(", ")),
+                                quorate.localStore());
         var file = Files.writeString(stateRoot.resolve("prod.yaml"), spec);
         quorate.succeed("cluster", "create", "-f", file.toString(), "--yes");
     }

@@ -213,7 +213,9 @@ class SystemdMembersIT {
         etcd = SystemdEtcd.start(Style.KUBESPRAY, AdoptedRelease.VERSION);
         DebianPackage.installFiles(node(1));
         etcdctl(1, "put config kept");
-        node(1).succeed("quorate cluster adopt prod --discover --yes");
+        node(1).succeed(
+                        "mkdir /srv/backups && quorate cluster adopt prod --discover --store"
+                                + " /srv/backups --yes");
         etcd.wipe(node(1));
 
         assertThat(node(1).succeed("quorate member replace h1 -c prod --yes"))

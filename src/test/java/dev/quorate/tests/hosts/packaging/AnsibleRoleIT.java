@@ -33,6 +33,7 @@ class AnsibleRoleIT {
     private static final String SECRET = MinioServer.ROOT.secretAccessKey();
     private static final String DAEMON = "systemctl show quorate -P InvocationID";
     private static final String QUORATE = "quorate ";
+    private static final String DELETE_KIT = "-e quorate_keep_kit_on_host=false";
     private static final String WAITING_KIT = "/var/lib/quorate-new-kit-prod/prod.kit";
 
     @TempDir private Path directory;
@@ -61,6 +62,10 @@ class AnsibleRoleIT {
             String saved = Files.readString(kit);
             assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(kit)))
                     .isEqualTo("rw-------");
+            assertThat(node.succeed("cat " + WAITING_KIT)).isEqualTo(saved.strip());
+            assertChangesNothing(playbook, node);
+
+            play(playbook, DELETE_KIT).expect(0);
             assertNoKitOn(node, saved);
             node.succeed("test -s /var/lib/quorate/identities/prod.txt");
             assertChangesNothing(playbook, node);
@@ -134,7 +139,7 @@ class AnsibleRoleIT {
         String other = "# Another copy\n" + saved;
         node.upload(Files.writeString(directory.resolve("other"), other), WAITING_KIT);
 
-        assertThat(play(playbook, "").expect(2).out()).contains("Keep both files");
+        assertThat(play(playbook, DELETE_KIT).expect(2).out()).contains("Keep both files");
 
         assertThat(controller.succeed("cat kits/prod.kit.*")).isEqualTo(other.strip());
         assertNoKitOn(node, saved);
@@ -169,18 +174,20 @@ class AnsibleRoleIT {
             manager.upload(hosts.knownHosts(), "/etc/quorate/known_hosts");
             manager.succeed("chmod 600 /etc/quorate/id_ed25519");
 
-            String keeping = playbook + "        quorate_keep_kit_on_host: true\n";
-            play(keeping, "").expect(0);
+            play(playbook, "").expect(0);
             String saved = Files.readString(kit);
             assertThat(manager.succeed("cat " + WAITING_KIT)).isEqualTo(saved.strip());
             assertThat(manager.succeed("stat -c %a /etc/quorate/prod.ansible.yaml"))
                     .isEqualTo("600");
-            assertChangesNothing(keeping, manager);
+            assertChangesNothing(playbook, manager);
 
             // The next controller is empty.
             Files.delete(kit);
             play(playbook, "").expect(0);
             assertThat(kit).hasContent(saved);
+            assertThat(manager.succeed("cat " + WAITING_KIT)).isEqualTo(saved.strip());
+
+            play(playbook, DELETE_KIT).expect(0);
             assertNoKitOn(manager, saved);
             controller.succeed("ansible-vault encrypt --vault-password-file vault-password kits/*");
             assertChangesNothing(playbook, manager);

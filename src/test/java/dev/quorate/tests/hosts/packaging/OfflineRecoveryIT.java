@@ -36,7 +36,8 @@ class OfflineRecoveryIT {
             String etcdctl = "/usr/lib/quorate/etcd/%s/etcdctl ".formatted(version);
             host.succeed("systemctl start etcd && " + etcdctl + "put config backed-up");
             host.succeed(
-                    "quorate cluster adopt prod --discover --yes && "
+                    "mkdir /srv/backups && quorate cluster adopt prod --discover --store"
+                            + " /srv/backups --yes && "
                             + etcdctl
                             + "put config later");
 

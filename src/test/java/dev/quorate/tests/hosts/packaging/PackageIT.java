@@ -155,7 +155,7 @@ class PackageIT {
                 var store = " --store s3://backups --s3-path-style --s3-endpoint " + s3.endpoint();
                 host.succeed(
                         ETCD + "quorate cluster create dev --local 1 --etcd-version " + VERSION);
-                var backup = KEYS + "quorate backup now -c dev" + store;
+                var backup = KEYS + "quorate backup now -c dev --no-encryption" + store;
                 var download =
                         "QUORATE_ETCD_MIRROR=%s quorate etcd install 3.5.35"
                                 .formatted(s3.endpoint());
@@ -176,7 +176,7 @@ class PackageIT {
                         .doesNotContain("PKIX");
 
                 host.succeed(
-                        "sed -i '/^  backup:/,$d' %1$s; echo '  backup: {store: \"s3://backups\", s3: {endpoint: \"%2$s\", pathStyle: true}}' >>%1$s"
+                        "sed -i '/^  backup:/,$d' %1$s; echo '  backup: {store: \"s3://backups\", s3: {endpoint: \"%2$s\", pathStyle: true}, encryption: {enabled: false}}' >>%1$s"
                                 .formatted(
                                         "/var/lib/quorate/clusters/dev/cluster.yaml",
                                         s3.endpoint()));

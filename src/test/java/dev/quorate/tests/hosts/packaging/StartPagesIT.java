@@ -186,6 +186,7 @@ class StartPagesIT {
                 Guide.read("docs/reference/adopted-clusters.md")
                         .with("192.0.2.11", node.address())
                         .with("s3://etcd-backups", "s3://etcd-backups/outside" + trial.s3Options())
+                        .with("prod.kit", "outside.kit")
                         .section("A client certificate for kubeadm")
                         .scripts();
         Guide.type(node, scripts.get(0)).expect(0);

@@ -67,6 +67,7 @@ class DaemonSoak {
               drills: {cron: "0 12 */3 * *"}
               backup:
                 store: s3://primary
+                encryption: {enabled: false}
                 s3: {endpoint: "%1$s", pathStyle: true}
                 secondary: {store: "s3://secondary", s3: {endpoint: "%1$s", pathStyle: true}}
                 # A busy machine would skip hourly snapshots, and the figures would follow its load.

@@ -9,18 +9,22 @@ import dev.quorate.tests.support.hosts.TestHosts;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Files;
+import java.nio.file.Path;
 
 /// Tests `cluster adopt --ssh` from a machine that is not a node.
 class SshAdoptionIT {
     @RegisterExtension private final Quorate quorate = Quorate.offlineForEachTest();
 
     @Test
-    void refusesNodesThatCannotBelongToTheCluster() throws Exception {
+    void refusesNodesThatCannotBelongToTheCluster(@TempDir Path store) throws Exception {
         try (var hosts = TestHosts.start(2)) {
             var key = hosts.identityFile();
-            var adopt = "cluster adopt pg --ssh-key %s --yes --ssh ops@".formatted(key);
+            var adopt =
+                    "cluster adopt pg --store %s --ssh-key %s --yes --ssh ops@"
+                            .formatted(store, key);
             var first = hosts.host(1);
             var second = hosts.host(2);
             run("host trust --yes --ssh ops@%s,ops@%s:22"

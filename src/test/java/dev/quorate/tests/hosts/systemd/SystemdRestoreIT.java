@@ -72,8 +72,9 @@ class SystemdRestoreIT extends SystemdScenario {
                         "--ssh",
                         logins.getFirst(),
                         "--ssh-key",
-                        etcd.hosts().identityFile().toString());
-
+                        etcd.hosts().identityFile().toString(),
+                        "--store",
+                        quorate.localStore());
         // etcd lists the members by their IDs, which depend on the addresses of the hosts.
         assertThat(adopted.err())
                 .contains("Restore in place: not ready")

@@ -258,8 +258,9 @@ class AdoptionIT {
                             metadata: {name: prod}
                             spec:
                               external: {endpoints: ["%s"], installation: k3s}
+                              backup: {store: "%s"}
                             """
-                                    .formatted(etcd.urls().getFirst()));
+                                    .formatted(etcd.urls().getFirst(), quorate.localStore()));
             quorate.succeed("cluster", "create", "-f", spec.toString());
             assertThat(quorate.succeed("cluster", "endpoints", "prod").out().lines())
                     .containsExactlyInAnyOrderElementsOf(

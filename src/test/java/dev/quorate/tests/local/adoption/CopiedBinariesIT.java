@@ -61,9 +61,14 @@ class CopiedBinariesIT {
                 ETCD.version(), directory.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN);
     }
 
-    private static CommandRun adopt(InProcessCli machine, UnmanagedEtcd etcd) {
+    private CommandRun adopt(InProcessCli machine, UnmanagedEtcd etcd) throws IOException {
         return machine.succeed(
-                "cluster", "adopt", "prod", "--endpoints=" + etcd.urls().getFirst(), "--yes");
+                "cluster",
+                "adopt",
+                "prod",
+                "--endpoints=" + etcd.urls().getFirst(),
+                "--store=" + Files.createTempDirectory(directory, "store"),
+                "--yes");
     }
 
     /// Runs a drill, and returns the user IDs of the etcd servers that it has started.

@@ -105,7 +105,6 @@ class ChecklistIT {
                 .containsExactly(
                         "backup store",
                         "Object Lock",
-                        "recovery kit",
                         "daemon",
                         "notifications",
                         "heartbeat",

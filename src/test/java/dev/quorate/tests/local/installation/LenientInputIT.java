@@ -42,7 +42,7 @@ class LenientInputIT {
                             + etcd.endpoints().getFirst().port()
                             + " --cacert "
                             + etcd.caFile()
-                            + " --store s3://Etcd_Backups --s3-endpoint https://%s:"
+                            + " --no-encryption --store s3://Etcd_Backups --s3-endpoint https://%s:"
                             + s3.endpoint().getPort()
                             + " --s3-ca "
                             + certificate.pemFile();
@@ -65,7 +65,12 @@ class LenientInputIT {
                     "%s --endpoints %s put /配置/a value"
                             .formatted(etcd.programs().etcdctl(), etcd.urls().getFirst()));
             String home = "QUORATE_HOME=" + directory + "/状态";
-            run(home, "cluster adopt -c prod --yes " + String.join(" ", etcd.adoptFlags()))
+            run(
+                            home,
+                            "cluster adopt -c prod --yes --store %s %s"
+                                    .formatted(
+                                            Files.createDirectory(directory.resolve("store")),
+                                            String.join(" ", etcd.adoptFlags())))
                     .expect(0);
 
             for (String locale :

@@ -48,7 +48,8 @@ class InterruptedIT {
         try (var store = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             store.setSoTimeout(Math.toIntExact(DEADLINE.toMillis()));
             var command =
-                    "quorate backup now -c kept --store s3://bucket/kept --s3-region here"
+                    "quorate backup now -c kept --store s3://bucket/kept --no-encryption"
+                            + " --s3-region here"
                             + " --s3-endpoint http://127.0.0.1:%d".formatted(store.getLocalPort());
             var typing = startInTerminal(command);
             try (var _ = store.accept()) {

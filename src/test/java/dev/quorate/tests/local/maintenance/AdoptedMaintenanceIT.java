@@ -45,6 +45,7 @@ class AdoptedMaintenanceIT {
     private void adopt(UnmanagedEtcd etcd) throws IOException {
         var arguments = new ArrayList<>(List.of("cluster", "adopt", "prod", "--yes"));
         arguments.addAll(etcd.adoptFlags());
+        arguments.add("--store=" + quorate.localStore());
         quorate.succeed(arguments.toArray(String[]::new));
         Databases.edit(quorate, "prod", "flushEvery: 5s", "flushEvery: 1s");
     }

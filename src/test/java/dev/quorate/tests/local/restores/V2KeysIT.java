@@ -66,7 +66,11 @@ class V2KeysIT {
             // The list is longer than the part that Quorate reads.
             v2.run("set", "/large", "x".repeat(100_000));
 
-            String adopt = "cluster adopt prod --yes " + String.join(" ", etcd.adoptFlags());
+            String adopt =
+                    "cluster adopt prod --yes --store "
+                            + quorate.localStore()
+                            + " "
+                            + String.join(" ", etcd.adoptFlags());
             assertThat(run(adopt).expect(0).err()).contains(FOUND, "no backup contains v2 keys");
 
             etcd.member(1).kill();
@@ -100,7 +104,11 @@ class V2KeysIT {
                         3,
                         UnmanagedEtcd.Transport.MUTUAL_TLS,
                         "--enable-v2=true")) {
-            run("cluster adopt prod --yes " + String.join(" ", etcd.adoptFlags())).expect(0);
+            run("cluster adopt prod --yes --store "
+                            + quorate.localStore()
+                            + " "
+                            + String.join(" ", etcd.adoptFlags()))
+                    .expect(0);
             assertThat(conditions()).doesNotContain("V2Keys");
             new V2Client(etcd.programs(), etcd.endpoints().getFirst(), etcd.credentials())
                     .run("set", "/coreos.com/network", "config");

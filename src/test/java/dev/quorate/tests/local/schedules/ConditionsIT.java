@@ -133,7 +133,7 @@ class ConditionsIT {
         try (var proxy = FaultyProxy.inFrontOf(s3.endpoint())) {
             var file = quorate.create("dev", 1, "3.6.16").directory().resolve("cluster.yaml");
             var store =
-                    "  backup:\n    store: s3://conditions/dev\n    s3: {endpoint: \"%s\", region: eu-1, pathStyle: true}\n"
+                    "  backup:\n    store: s3://conditions/dev\n    encryption: {enabled: false}\n    s3: {endpoint: \"%s\", region: eu-1, pathStyle: true}\n"
                             .formatted(proxy.endpoint());
             StoredSpec.writeConfirmed(
                     file,

@@ -25,6 +25,9 @@ public record SecondaryCluster(ScheduledCluster scheduled) {
     public static SecondaryCluster create(Quorate quorate, String secondary) throws Exception {
         // No scheduled snapshot is due during a test.
         var cluster = new SecondaryCluster(ScheduledCluster.create(quorate, "prod", "0 0 29 2 *"));
+        if (secondary.contains("s3://")) {
+            cluster.addToBackup("encryption: {enabled: false}");
+        }
         cluster.addToBackup("secondary: " + secondary);
         return cluster;
     }

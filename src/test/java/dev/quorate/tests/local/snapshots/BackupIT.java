@@ -66,7 +66,16 @@ class BackupIT {
 
     @BeforeAll
     static void create() throws Exception {
-        quorate("cluster", "create", "dev", "--local", "1", "--etcd-version", VERSION).expect(0);
+        quorate(
+                        "cluster",
+                        "create",
+                        "dev",
+                        "--local",
+                        "1",
+                        "--etcd-version",
+                        VERSION,
+                        "--no-encryption")
+                .expect(0);
         var stateRoot = ManagerState.open(root.resolve("home"));
         cluster =
                 ClusterConnector.system(InstantSource.system())

@@ -63,6 +63,7 @@ class KilledBackupIT {
     @BeforeAll
     static void create() throws Exception {
         cluster = QUORATE.create("source", 1, "3.6.16");
+        QUORATE.succeed("cluster", "apply", "-c", "source", "--no-encryption", "--yes");
         var random = new Random(SEED);
         var value = new byte[VALUE_BYTES];
         try (var keys = KeyValueClient.of(cluster.endpoints(), cluster.tls(), DEADLINE)) {

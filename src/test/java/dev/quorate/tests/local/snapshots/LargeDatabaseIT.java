@@ -106,6 +106,7 @@ class LargeDatabaseIT {
         try (var server =
                 S3Server.start(Files.createDirectory(QUORATE.stateRoot().resolve("s3")))) {
             server.createBucket("large");
+            QUORATE.succeed("cluster", "apply", "-c", "large", "--no-encryption", "--yes");
             backUp(
                     List.of(
                             "--store",

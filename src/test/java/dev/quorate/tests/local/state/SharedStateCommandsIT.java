@@ -267,7 +267,13 @@ class SharedStateCommandsIT {
         assertThat(state.etcd().etcdctl("get", "--prefix", "/refusals/data/clusters")).isEmpty();
 
         var files = machine("a", state.credentials());
-        files.succeed("cluster", "adopt", "prod", endpoints(), "--yes");
+        files.succeed(
+                "cluster",
+                "adopt",
+                "prod",
+                endpoints(),
+                "--store=" + Files.createDirectories(files.stateRoot().resolve("store")),
+                "--yes");
         assertThat(
                         files.run("state", "migrate", "--to", state.url("refusals"), "--yes")
                                 .expect(6)

@@ -52,7 +52,7 @@ class RansomwareIT {
     private MinioServer server;
     private AwsSessionCredentials stolen;
     private CreatedCluster cluster;
-    private CommandRun created;
+
     private Path identity;
 
     @BeforeEach
@@ -92,6 +92,7 @@ class RansomwareIT {
                           backup:
                             store: s3://%s
                             s3: {endpoint: "%s", pathStyle: true, profile: daemon}
+                            encryption: {enabled: false}
                             escrow: {recipients: [%s]}
                             archive: {flushEvery: 1s}
                         """
@@ -103,7 +104,7 @@ class RansomwareIT {
                                         BUCKET,
                                         server.endpoint(),
                                         first("(age1\\w+)", Files.readString(identity))));
-        created = run("cluster create -f " + spec).expect(0);
+        run("cluster create -f " + spec).expect(0);
         cluster = quorate.cluster("prod", "3.6.16");
     }
 
@@ -215,8 +216,7 @@ class RansomwareIT {
 
     @Test
     void newMachineRestoresEveryRevisionFromBeforeTheAttack() throws Exception {
-        assertThat(created.err())
-                .contains("warning: backups in s3://etcd-backups are not encrypted");
+
         var daemon = startDaemon();
         awaitFirstBackup();
         var values = new TreeMap<Long, String>();

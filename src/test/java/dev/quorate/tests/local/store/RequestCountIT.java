@@ -40,6 +40,7 @@ class RequestCountIT {
                 var proxy = FaultyProxy.inFrontOf(server.endpoint())) {
             server.createBucket("backups");
             var cluster = OWNER.create("prod", 1, "3.6.16");
+            OWNER.succeed("cluster", "apply", "-c", "prod", "--no-encryption", "--yes");
             var key = SigningKey.load(cluster.directory().resolve("pki/signer/key.pem"));
             // After the generated history, the cluster's first backup would be suspect.
             run(OWNER, proxy, "backup now");

@@ -399,7 +399,7 @@ class S3EnvironmentIT {
         var store =
                 " --store s3://backups/listed --s3-path-style --s3-endpoint " + server.endpoint();
         quorate.create("dev", 1, "3.6.16");
-        run(KEYS, "backup now -c dev" + store).expect(0);
+        run(KEYS, "backup now -c dev --no-encryption" + store).expect(0);
         Files.writeString(
                 Files.createDirectories(directory.resolve("data/backups/listed/other"))
                         .resolve("file"),
@@ -474,7 +474,7 @@ class S3EnvironmentIT {
                             metadata: {name: prod}
                             spec:
                               external: {endpoints: ["%s"]}
-                              backup: {store: "s3://backups/first", secondary: {store: "s3://backups/second"}}
+                              backup: {store: "s3://backups/first", secondary: {store: "s3://backups/second"}, encryption: {enabled: false}}
                             """
                                     .formatted(etcd.urls().getFirst()));
             run(

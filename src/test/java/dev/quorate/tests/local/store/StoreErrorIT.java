@@ -36,7 +36,7 @@ class StoreErrorIT {
         Files.writeString(
                 spec,
                 Files.readString(spec).replaceFirst("(?ms)^  backup:.*", "")
-                        + "  backup: {store: \"s3://origins\", s3: {endpoint: \"%s\", pathStyle: true}}\n"
+                        + "  backup: {store: \"s3://origins\", s3: {endpoint: \"%s\", pathStyle: true}, encryption: {enabled: false}}\n"
                                 .formatted(dead));
 
         var fromFlag =

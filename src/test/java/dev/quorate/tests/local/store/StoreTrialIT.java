@@ -199,6 +199,7 @@ class StoreTrialIT {
             var adopt = new ArrayList<>(List.of("cluster", "adopt", "-c", "prod", "--yes"));
             adopt.addAll(etcd.adoptFlags());
             adopt.addAll(address().arguments());
+            adopt.add("--no-encryption");
 
             assertThat(run(String.join(" ", adopt) + " --dry-run").expect(0).err())
                     .contains("a dry run does not try to write");
@@ -308,7 +309,7 @@ class StoreTrialIT {
                 apiVersion: quorate.dev/v1
                 kind: EtcdCluster
                 metadata: {name: %s}
-                spec: {%s, backup: {store: '%s', s3: {endpoint: '%s', pathStyle: true}}}
+                spec: {%s, backup: {store: '%s', s3: {endpoint: '%s', pathStyle: true}, encryption: {enabled: false}}}
                 """
                         .formatted(name, fields, address(), proxy.endpoint()));
     }

@@ -80,7 +80,7 @@ class UnreliableBoundariesIT {
         name = cluster;
         put();
         var command =
-                "cluster adopt %s --yes %s%s"
+                "cluster adopt %s --yes --no-encryption %s%s"
                         .formatted(name, String.join(" ", etcd.adoptFlags()), store());
         OWNER.succeedInSubprocess(command.split(" "));
         return SigningKey.load(

@@ -37,6 +37,7 @@ public final class HelmRelease {
                     backup:
                       store: s3://%s/%s
                       s3: {endpoint: "%s", region: us-east-1, pathStyle: true}
+                      encryption: {enabled: false}
                 """
                         .formatted(
                                 kubernetes.image().split(":")[1],
@@ -74,7 +75,7 @@ public final class HelmRelease {
         return with(
                 """
                 identity: {existingSecret: identity}
-                cluster: {spec: {backup: {encryption: {recipients: [%s]}}}}
+                cluster: {spec: {backup: {encryption: {enabled: true, recipients: [%s]}}}}
                 """
                         .formatted(recipient));
     }

@@ -296,6 +296,10 @@ public final class SystemdEtcd implements AutoCloseable {
                         targets,
                         "--ssh-key",
                         hosts.identityFile().toString());
+        if (Stream.of(options)
+                .noneMatch(option -> option.matches("--(store|recovery-kit)(=.*)?"))) {
+            command = Stream.concat(command, Stream.of("--store", quorate.localStore()));
+        }
         return quorate.succeed(Stream.concat(command, Stream.of(options)).toArray(String[]::new));
     }
 

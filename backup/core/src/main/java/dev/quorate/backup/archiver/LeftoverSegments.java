@@ -9,6 +9,7 @@ import dev.quorate.backup.log.segment.LocalSegment;
 import dev.quorate.backup.log.segment.Segment;
 import dev.quorate.backup.log.segment.SegmentException;
 import dev.quorate.backup.log.segment.SegmentFile;
+import dev.quorate.backup.repository.EncryptionGate;
 import dev.quorate.certs.VerifyingKey;
 
 import java.io.IOException;
@@ -22,13 +23,15 @@ import java.util.Set;
 final class LeftoverSegments {
     private final Spool spool;
     private final VerifyingKey trusted;
+    private final Optional<EncryptionGate> encryption;
     private final List<LocalSegment> withheld = new ArrayList<>();
     private Optional<Segment> last = Optional.empty();
     private Optional<Ending> ending = Optional.empty();
     private boolean taken;
 
-    LeftoverSegments(Spool spool, VerifyingKey trusted) {
+    LeftoverSegments(Spool spool, VerifyingKey trusted, Optional<EncryptionGate> encryption) {
         this.spool = spool;
+        this.encryption = encryption;
         this.trusted = trusted;
     }
 
@@ -42,7 +45,9 @@ final class LeftoverSegments {
             last = newest;
             var left = new ArrayList<LocalSegment>();
             for (LocalSegment local : spool.leftovers(trusted)) {
-                if (!spool.withholdIfExposed(local)) {
+                if (isRefusedUnencrypted(local)) {
+                    spool.withholdForGood(local);
+                } else if (!spool.withholdIfExposed(local)) {
                     left.add(local);
                 }
             }
@@ -76,6 +81,13 @@ final class LeftoverSegments {
         }
         return last.filter(
                 segment -> segment.lineage().equals(lineage) && segment.last() > inStore);
+    }
+
+    /// Returns whether a segment was written without encryption, for a store that allowed that.
+    private boolean isRefusedUnencrypted(LocalSegment local) throws IOException {
+        return local.recipients().isEmpty()
+                && encryption.isPresent()
+                && !encryption.get().admitsUnencrypted();
     }
 
     /// Returns H(last - 1) of a queued segment, which is needed to check that a member still has

@@ -74,7 +74,9 @@ final class ResumePointResolver {
         this.setup = setup;
         this.spool = spool;
         this.progress = progress;
-        this.recovery = new LeftoverSegments(spool, setup.key().verifyingKey());
+        this.recovery =
+                new LeftoverSegments(
+                        spool, setup.key().verifyingKey(), setup.repository().encryptionGate());
         this.pendingSnapshot = new PendingBaseSnapshot(setup.state());
     }
 

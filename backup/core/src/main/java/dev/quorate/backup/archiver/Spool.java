@@ -151,9 +151,14 @@ final class Spool {
         if (new SettingsGate(state).admitsRecipients(segment.recipients())) {
             return false;
         }
+        withholdForGood(segment);
+        return true;
+    }
+
+    /// Withholds a segment that the store must never receive.
+    void withholdForGood(LocalSegment segment) {
         exposed.add(segment);
         withhold(segment);
-        return true;
     }
 
     /// Queues the withheld segments, for use when their revisions cannot be fetched again.

@@ -44,7 +44,7 @@ public final class SpoolBacklog {
         if (!left.isEmpty()) {
             var lineage = backups.lineages(trusted).current(left.getFirst().lineage());
             var newest = log.newest(lineage).map(LogCatalog.Entry::segment);
-            var recovery = new LeftoverSegments(spool, trusted);
+            var recovery = new LeftoverSegments(spool, trusted, backups.encryptionGate());
             var key = ChainKeys.of(cluster).of(lineage).key();
             if (newest.isEmpty()) {
                 var elsewhere =

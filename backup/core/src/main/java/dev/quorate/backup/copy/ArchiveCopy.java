@@ -201,6 +201,9 @@ final class ArchiveCopy {
     private void segment(StoredObject object, SegmentLocation place)
             throws IOException, InterruptedException {
         var segment = footer(pass.source, object, place);
+        if (segment.encryption().isEmpty()) {
+            pass.requireUnencryptedAdmitted();
+        }
         if (!continuesTarget(segment)) {
             copyPredecessor(segment);
             explainStart(segment);
@@ -262,10 +265,13 @@ final class ArchiveCopy {
         }
     }
 
-    /// Records the revisions that the source had pruned before they could be copied. Verification
-    /// of the target would otherwise report them as lost.
+    /// Records the revisions that the source had pruned before they could be copied, or has only
+    /// unencrypted. Verification of the target would otherwise report them as lost.
     private void explainStart(Segment segment) throws IOException, InterruptedException {
-        long pruned = sourcePruned.getOrDefault(segment.lineage(), 0L);
+        long pruned =
+                Math.max(
+                        sourcePruned.getOrDefault(segment.lineage(), 0L),
+                        lastUnencryptedBefore(segment));
         long first = end(segment.lineage(), segment.first()) + 1;
         if (pruned < first
                 || pruned < segment.first() - 1
@@ -281,6 +287,16 @@ final class ArchiveCopy {
             var bytes = SignedJson.write(gap, context.signer().get());
             pass.write(layout.gap(gap), new CopyPass.Document(SignedJson.read(bytes)));
         }
+    }
+
+    private long lastUnencryptedBefore(Segment next) {
+        return pass.unencrypted().stream()
+                .filter(key -> key.text().startsWith(layout.log(next.lineage())))
+                .flatMap(key -> RepositoryLayout.parseSegmentKey(key, layout.log()).stream())
+                .mapToLong(place -> place.name().last())
+                .filter(last -> last < next.first())
+                .max()
+                .orElse(0);
     }
 
     private Optional<Segment> inTarget(SegmentLocation place) throws IOException {

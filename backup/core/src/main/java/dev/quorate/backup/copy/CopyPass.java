@@ -28,9 +28,12 @@ import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 
@@ -47,7 +50,12 @@ final class CopyPass {
     /// Takes the place of the problem for a revoked object, which is skipped without a report.
     private static final String REVOKED = "revoked";
 
+    /// Takes the place of the problem for unencrypted data that the target must not receive.
+    private static final String UNENCRYPTED = "unencrypted";
+
     private static final class RevokedException extends IOException {}
+
+    private static final class UnencryptedException extends IOException {}
 
     final BackupStore source;
     final BackupStore target;
@@ -59,6 +67,8 @@ final class CopyPass {
     private final NavigableMap<String, Long> present = new TreeMap<>();
 
     private final List<String> examples = new ArrayList<>();
+    private final Set<ObjectKey> unencrypted = new HashSet<>();
+    private @Nullable Boolean admitsUnencrypted;
     private long rejected;
     private long bytes;
     private @Nullable Problem missing;
@@ -138,7 +148,12 @@ final class CopyPass {
         if (REVOKED.equals(known)) {
             return;
         }
-        if (known != null) {
+        if (UNENCRYPTED.equals(known)) {
+            if (!admitsUnencrypted()) {
+                unencrypted.add(object.key());
+                return;
+            }
+        } else if (known != null) {
             reject(known);
             return;
         }
@@ -156,6 +171,9 @@ final class CopyPass {
             if (!failure.cold() || !has(object.key())) {
                 reject(Text.shortened(failure.problem(), EXAMPLE_LENGTH_MAX));
             }
+        } catch (UnencryptedException _) {
+            unencrypted.add(object.key());
+            remember(object, UNENCRYPTED);
         } catch (RevokedException _) {
             remember(object, REVOKED);
         } catch (DocumentException | SegmentException invalid) {
@@ -171,6 +189,26 @@ final class CopyPass {
             reject(problem);
             remember(object, problem);
         }
+    }
+
+    /// Asks the target's gate, once for each run.
+    boolean admitsUnencrypted() throws IOException {
+        if (admitsUnencrypted == null) {
+            admitsUnencrypted = context.encryption().admitsUnencrypted();
+        }
+        return admitsUnencrypted;
+    }
+
+    /// Ends the current step, unless the target may receive unencrypted data.
+    void requireUnencryptedAdmitted() throws IOException {
+        if (!admitsUnencrypted()) {
+            throw new UnencryptedException();
+        }
+    }
+
+    /// Returns the objects that this run has left out because their data is not encrypted.
+    Set<ObjectKey> unencrypted() {
+        return Collections.unmodifiableSet(unencrypted);
     }
 
     private void remember(StoredObject object, String problem) {
@@ -285,6 +323,10 @@ final class CopyPass {
                 bytes,
                 rejected,
                 examples,
+                (int)
+                        unencrypted.stream()
+                                .filter(key -> !key.text().endsWith("/" + RepositoryLayout.HOLD))
+                                .count(),
                 Optional.ofNullable(missing),
                 unexplainedStart);
     }

@@ -8,6 +8,7 @@ import dev.quorate.Remedy;
 import dev.quorate.TransferListener;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.BranchChoice;
+import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.LineageManifest;
@@ -27,6 +28,7 @@ import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.history.LostHistory;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.ControlPlaneFiles;
+import dev.quorate.backup.repository.EncryptionGate;
 import dev.quorate.backup.repository.Endorsements;
 import dev.quorate.backup.repository.Escrow.Position;
 import dev.quorate.backup.repository.SnapshotUploader;
@@ -54,7 +56,8 @@ import java.util.TreeMap;
 /// interrupted copy resumes when it is run again.
 ///
 /// The source is not trusted. An object is copied only if a trusted signature covers its content
-/// and its name. Nothing is decrypted, and no deletion is copied.
+/// and its name. Nothing is decrypted, and no deletion is copied. Unencrypted backups and segments
+/// are copied only if the target's [EncryptionGate] admits them.
 public record RepositoryCopy(
         BackupStore source, BackupStore target, String cluster, VerifyingKey trusted) {
     /// A sequence number is used again if `escrow.json` is deleted from the source.
@@ -70,6 +73,7 @@ public record RepositoryCopy(
     /// @param rejected the problems of objects that failed verification in earlier runs, which are
     ///   not downloaded again; this run adds to it
     /// @param before checked before each write
+    /// @param encryption the gate of the target
     public record Context(
             Optional<SigningKey> signer,
             boolean secondary,
@@ -77,6 +81,7 @@ public record RepositoryCopy(
             Map<StoredObject, String> rejected,
             ScratchDirectory scratch,
             SnapshotUploader.Gate before,
+            EncryptionGate encryption,
             TransferListener listener,
             InstantSource clock) {}
 
@@ -84,6 +89,7 @@ public record RepositoryCopy(
     ///
     /// @param rejected the number of objects that failed verification or could not be read
     /// @param examples the first of them, each with its problem
+    /// @param unencrypted the number of backups and segments that the gate did not admit
     /// @param missing expected data that the target still lacks
     /// @param unexplainedStart whether the target has no record of why its archive starts late
     public record Result(
@@ -93,16 +99,19 @@ public record RepositoryCopy(
             long bytes,
             long rejected,
             List<String> examples,
+            int unencrypted,
             Optional<Problem> missing,
             boolean unexplainedStart) {}
 
-    /// @throws OperatorException [Failure#REFUSED] if the target belongs to another cluster
+    /// @throws OperatorException [Failure#REFUSED] if the target belongs to another cluster, or
+    ///   must not receive the newest backup
     public Result run(Context context) throws IOException, InterruptedException {
         var pass = new CopyPass(this, context);
         var layout = pass.layout;
         requireOwner();
         pass.listTarget();
         requireNoLostHistory(pass);
+        requireNewestAdmitted(pass, context);
         var endorsements = new Endorsements(source, layout);
         for (ObjectKey part : endorsements.objects(trusted)) {
             pass.one(part, _ -> endorsement(pass, endorsements, part));
@@ -189,6 +198,22 @@ public record RepositoryCopy(
                                     Remedy.check(
                                             "copy to another directory or prefix, if the earlier"
                                                     + " data is not needed")));
+        }
+    }
+
+    /// Refuses a first copy that would have to leave out the newest backup, before it writes
+    /// anything.
+    private void requireNewestAdmitted(CopyPass pass, Context context) throws IOException {
+        if (!pass.keys(pass.layout.snapshots()).isEmpty() || pass.admitsUnencrypted()) {
+            return;
+        }
+        Catalog catalog = BackupRepository.open(source, cluster).trusting(trusted).catalog();
+        List<Backup> signed =
+                catalog.backups().stream()
+                        .filter(backup -> backup.signatureStatus().isSignedBy(trusted))
+                        .toList();
+        if (!signed.isEmpty() && signed.getLast().manifest().encryption().isEmpty()) {
+            throw context.encryption().refusal().withUnchanged("Nothing was copied.");
         }
     }
 
@@ -356,6 +381,9 @@ public record RepositoryCopy(
         CopyPass.requireName(
                 manifest.cluster().equals(cluster)
                         && layout.manifest(manifest.lineage(), manifest.id()).equals(key));
+        if (manifest.encryption().isEmpty()) {
+            pass.requireUnencryptedAdmitted();
+        }
         var data = layout.data(manifest);
         if (!pass.has(data) || !CopyPass.matches(target, data, manifest.stored())) {
             context.listener().started("copying " + manifest.id(), manifest.stored().bytes());

@@ -189,6 +189,13 @@ public final class BackupRepository {
         return new RepositorySettings(this, store, ownership, cluster);
     }
 
+    /// Returns the gate for unencrypted data. Only the store of a cluster in the state has one.
+    public Optional<EncryptionGate> encryptionGate() {
+        return store instanceof FencedStore fenced
+                ? Optional.of(fenced.encryption())
+                : Optional.empty();
+    }
+
     /// Returns the encrypted copy of the cluster's state and keys in the same repository.
     public Escrow escrow() {
         return new Escrow(store, layout);

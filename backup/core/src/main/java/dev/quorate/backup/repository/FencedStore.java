@@ -35,7 +35,8 @@ import java.util.stream.Stream;
 
 /// A store in which only the current manager deletes and overwrites. Any other manager keeps adding
 /// objects, unless its recipients were retired. Each change is also subject to the cluster's
-/// [SettingsGate]. The checks usually cost one read of `claim.json`.
+/// [SettingsGate], and unencrypted data to the [EncryptionGate]. The checks usually cost one read
+/// of `claim.json`.
 public final class FencedStore implements BackupStore {
     /// The problem of [#unknownSuccessor].
     public static final String UNKNOWN_SUCCESSOR =
@@ -47,6 +48,7 @@ public final class FencedStore implements BackupStore {
     private final String uid;
     private final VerifyingKey key;
     private final boolean configured;
+    private final EncryptionGate encryption;
     private volatile Optional<Documents> lastRead = Optional.empty();
     private volatile Optional<Compared> lastCompared = Optional.empty();
 
@@ -64,16 +66,22 @@ public final class FencedStore implements BackupStore {
             StoredClusterState state,
             String uid,
             VerifyingKey key,
-            boolean configured) {
+            boolean configured,
+            EncryptionGate encryption) {
         this.store = store;
         this.state = state;
         this.uid = uid;
         this.key = key;
         this.configured = configured;
+        this.encryption = encryption;
     }
 
     boolean configured() {
         return configured;
+    }
+
+    EncryptionGate encryption() {
+        return encryption;
     }
 
     Optional<FencingToken> backupToken() throws IOException {
@@ -237,6 +245,9 @@ public final class FencedStore implements BackupStore {
                             + String.join(", ", compared.keptRecipients()),
                     "The backups are unchanged.",
                     Subcommand.BACKUP_NOW.on(state.name()).comment("uses these recipients"));
+        }
+        if (source instanceof ClusterData data && data.recipients().isEmpty()) {
+            encryption.requireAdmitted();
         }
     }
 

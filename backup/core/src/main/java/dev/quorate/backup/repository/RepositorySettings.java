@@ -131,7 +131,17 @@ public final class RepositorySettings {
 
     /// Returns the recipients of new backups. Unless the manager's spec names them, they may be
     /// those of this repository.
+    ///
+    /// @throws OperatorException if there are none, and the [EncryptionGate] requires some
     public AgeRecipients recipients() throws IOException {
+        AgeRecipients recipients = recipientsInForce();
+        if (!recipients.any() && store instanceof FencedStore fenced) {
+            fenced.encryption().requireAdmitted();
+        }
+        return recipients;
+    }
+
+    private AgeRecipients recipientsInForce() throws IOException {
         SettingsGate gate = new SettingsGate(cluster.state());
         List<String> own = cluster.spec().backup().recipients();
         if (!gate.mayKeepRecipients(cluster.spec())) {

@@ -162,7 +162,7 @@ class LeftoverSegmentsTest {
         Files.delete(hidden.file());
 
         var last =
-                new LeftoverSegments(spool, KEY.verifyingKey())
+                new LeftoverSegments(spool, KEY.verifyingKey(), Optional.empty())
                         .take(LINEAGE, Optional.of(shown.segment()), ChainKey.NONE);
         publishAll();
 
@@ -182,7 +182,7 @@ class LeftoverSegmentsTest {
         Files.delete(others.file());
 
         var last =
-                new LeftoverSegments(spool, KEY.verifyingKey())
+                new LeftoverSegments(spool, KEY.verifyingKey(), Optional.empty())
                         .take(LINEAGE, Optional.of(others.segment()), ChainKey.NONE);
         publishAll();
 
@@ -200,7 +200,7 @@ class LeftoverSegmentsTest {
         Files.delete(lost.file());
 
         var last =
-                new LeftoverSegments(spool, KEY.verifyingKey())
+                new LeftoverSegments(spool, KEY.verifyingKey(), Optional.empty())
                         .take(LINEAGE, Optional.of(shown.segment()), ChainKey.NONE);
         publishAll();
 
@@ -361,7 +361,7 @@ class LeftoverSegmentsTest {
         store.close();
         open("another");
 
-        var left = new LeftoverSegments(spool, KEY.verifyingKey());
+        var left = new LeftoverSegments(spool, KEY.verifyingKey(), Optional.empty());
         assertThat(left.elsewhere(LINEAGE, ChainKey.NONE, Set.of(20L), Instant.EPOCH)).isEmpty();
         assertThat(left.elsewhere(LINEAGE, ChainKey.NONE, Set.of(), Instant.EPOCH))
                 .hasValueSatisfying(snapshot -> assertThat(snapshot.last()).isEqualTo(20));

@@ -5,8 +5,11 @@ import static dev.quorate.backup.log.segment.StoredCluster.LINEAGE;
 import static dev.quorate.backup.repository.GoldenBackup.CLUSTER;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
 import dev.quorate.Problem;
 import dev.quorate.TransferListener;
 import dev.quorate.backup.archiver.MergedSegmentCleaner;
@@ -29,6 +32,7 @@ import dev.quorate.backup.log.segment.Segments;
 import dev.quorate.backup.log.segment.StoredCluster;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.CrashingStore;
+import dev.quorate.backup.repository.EncryptionGate;
 import dev.quorate.backup.repository.EndorsementScan;
 import dev.quorate.backup.repository.Escrow;
 import dev.quorate.backup.repository.GoldenBackup;
@@ -85,6 +89,7 @@ class RepositoryCopyTest {
     private BackupStore target;
     private Manifest base;
     private List<LocalSegment> segments;
+    private StoreAddress address = new StoreAddress.Directory(Path.of("/copy"));
     private boolean secondary = true;
     private HighWatermark expected = HighWatermark.NONE;
     private final Map<StoredObject, String> rejected = new HashMap<>();
@@ -124,8 +129,47 @@ class RepositoryCopyTest {
                                 rejected,
                                 ScratchDirectory.at(root.resolve("scratch")),
                                 () -> {},
+                                EncryptionGate.withoutSpec(
+                                        address, to, CLUSTER, key.verifyingKey()),
                                 TransferListener.none(),
                                 InstantSource.system()));
+    }
+
+    @Test
+    void copiesUnencryptedBackupsOnlyToABucketThatHasSome() throws Exception {
+        StoreAddress directory = address;
+        StoreAddress bucket = StoreAddress.parse("s3://copy");
+        address = bucket;
+
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(this::copy)
+                .extracting(OperatorException::code)
+                .isEqualTo(ErrorCode.ENCRYPTION_REQUIRED);
+        assertThat(content(target)).isEmpty();
+
+        address = directory;
+        copy();
+        source.snapshot(NOON.plusSeconds(2000));
+        address = bucket;
+
+        assertThat(copy().backups()).isEqualTo(1);
+    }
+
+    @Test
+    void plantedBackupDoesNotOpenABucketToUnencryptedData() throws Exception {
+        address = StoreAddress.parse("s3://copy");
+        for (ObjectKey key :
+                List.of(LAYOUT.data(base), LAYOUT.manifest(base.lineage(), base.id()))) {
+            target.put(
+                    key,
+                    ObjectSource.of("{}".getBytes(StandardCharsets.UTF_8)),
+                    PutCondition.ALWAYS);
+        }
+
+        RepositoryCopy.Result result = copy();
+
+        assertThat(result.backups() + result.segments()).isZero();
+        assertThat(result.unencrypted()).isEqualTo(1 + segments.size());
     }
 
     /// Returns the digest of each object.

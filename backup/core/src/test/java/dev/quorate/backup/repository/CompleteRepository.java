@@ -325,6 +325,11 @@ final class CompleteRepository {
                         new HashMap<>(),
                         scratch(),
                         () -> {},
+                        EncryptionGate.withoutSpec(
+                                new StoreAddress.Directory(Path.of("/copy")),
+                                target,
+                                CLUSTER,
+                                key.verifyingKey()),
                         TransferListener.none(),
                         InstantSource.system());
         return new RepositoryCopy(source, target, CLUSTER, key.verifyingKey()).run(context);

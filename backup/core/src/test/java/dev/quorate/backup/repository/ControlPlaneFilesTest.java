@@ -150,6 +150,11 @@ public class ControlPlaneFilesTest {
                         new HashMap<>(),
                         ScratchDirectory.at(scratch),
                         () -> {},
+                        EncryptionGate.withoutSpec(
+                                new StoreAddress.Directory(other),
+                                target,
+                                "prod",
+                                KEY.verifyingKey()),
                         TransferListener.none(),
                         InstantSource.system());
 

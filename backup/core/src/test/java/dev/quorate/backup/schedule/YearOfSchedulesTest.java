@@ -391,6 +391,7 @@ class YearOfSchedulesTest {
                                 spec.backup().store(),
                                 Optional.empty(),
                                 List.of(),
+                                false,
                                 List.of(),
                                 Optional.of(timetable),
                                 Optional.empty(),

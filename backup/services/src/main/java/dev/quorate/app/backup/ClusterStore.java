@@ -6,6 +6,7 @@ import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.EncryptionGate;
 import dev.quorate.backup.repository.FencedStore;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.retention.RetentionPolicy;
@@ -53,7 +54,13 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
         BackupStore opened = stores.open(address, settings);
         boolean configured = fromSpec || address.equals(cluster.backupStore());
         var store =
-                new FencedStore(opened, cluster.state(), cluster.record().uid(), key, configured);
+                new FencedStore(
+                        opened,
+                        cluster.state(),
+                        cluster.record().uid(),
+                        key,
+                        configured,
+                        EncryptionGate.of(address, opened, cluster));
         return new ClusterStore(address, store, BackupRepository.of(store, address, cluster));
     }
 

@@ -9,6 +9,8 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.copy.RepositoryCopy;
 import dev.quorate.backup.format.SignatureStatus;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.EncryptionGate;
 import dev.quorate.backup.repository.SnapshotUploader;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;
@@ -29,6 +31,7 @@ import java.util.Optional;
 public final class CopyService {
     private final BackupScope scope;
     private final InstantSource clock;
+    private boolean unencryptedAllowed;
 
     public CopyService(BackupScope scope, InstantSource clock) {
         this.scope = scope;
@@ -39,6 +42,8 @@ public final class CopyService {
     ///
     /// @param rejected the number of objects that failed verification or could not be read
     /// @param problems why the copy is incomplete
+    /// @param unencrypted the number of older backups and segments that were left out, because the
+    ///   target must not receive unencrypted data
     /// @param current whether the target has the newest data that this manager stored
     public record Copied(
             String from,
@@ -48,6 +53,7 @@ public final class CopyService {
             int objects,
             long bytes,
             long rejected,
+            int unencrypted,
             boolean current,
             List<String> problems) {}
 
@@ -64,6 +70,11 @@ public final class CopyService {
                 .on(cluster)
                 .withAll(from.arguments())
                 .withAll(target.toList());
+    }
+
+    /// Lets the target receive unencrypted backups, because the operator has said so.
+    public void allowUnencrypted() {
+        unencryptedAllowed = true;
     }
 
     /// Copies to the secondary store in the spec, and creates it if it is a directory.
@@ -112,6 +123,7 @@ public final class CopyService {
         try (var target = open(to);
                 var transfer = progress.transfer()) {
             requireReachable(target, to);
+            EncryptionGate encryption = encryptionGate(target, to);
             var done =
                     new RepositoryCopy(scope.store(), target, scope.name(), trusted)
                             .run(
@@ -124,8 +136,12 @@ public final class CopyService {
                                             rejected,
                                             scope.scratch(),
                                             before,
+                                            encryption,
                                             transfer,
                                             clock));
+            if (done.unencrypted() > 0 && done.missing().isPresent()) {
+                throw encryption.refusal().withUnchanged("Only encrypted backups were copied.");
+            }
             var problems = new ArrayList<String>();
             if (done.rejected() > 0) {
                 problems.add(
@@ -153,6 +169,7 @@ public final class CopyService {
                     done.objects(),
                     done.bytes(),
                     done.rejected(),
+                    done.unencrypted(),
                     done.missing().isEmpty(),
                     problems);
         }
@@ -163,6 +180,25 @@ public final class CopyService {
                 ? ClusterStore.open(scope.stores(), scope.cluster().get(), StoreChoice.of(to))
                         .store()
                 : scope.stores().open(to);
+    }
+
+    private EncryptionGate encryptionGate(BackupStore target, StoreAddress to) throws IOException {
+        EncryptionGate gate =
+                BackupRepository.open(target, scope.name())
+                        .encryptionGate()
+                        .orElseGet(() ->
+                                EncryptionGate.withoutSpec(
+                                        to, target, scope.name(), scope.requireTrust()));
+        if (unencryptedAllowed || (to.isRemote() && signedSpecDisablesEncryption())) {
+            gate.allowUnencrypted();
+        }
+        return gate;
+    }
+
+    /// Returns the choice that is stored with the backups, for a machine that lacks the cluster.
+    private boolean signedSpecDisablesEncryption() throws IOException {
+        return scope.cluster().isEmpty()
+                && scope.spec().filter(spec -> spec.backup().encryptionDisabled()).isPresent();
     }
 
     /// Replaces the store's remedy, which names the options of the source.

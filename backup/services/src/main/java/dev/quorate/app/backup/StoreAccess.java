@@ -33,6 +33,18 @@ public final class StoreAccess implements ClusterStores {
     }
 
     @Override
+    public void requireEncryptionChoice(ClusterSpec spec) {
+        StoreAdmission.requireEncryptionChoice(spec);
+    }
+
+    @Override
+    public void requireEncryptionChoice(ClusterSpec current, ClusterSpec desired)
+            throws IOException {
+        new StoreAdmission(stores, clusters.managerState(), ProgressListener.NONE)
+                .requireEncryptionChoice(current, desired);
+    }
+
+    @Override
     public void require(ClusterSpec spec, boolean dryRun, ProgressListener progress)
             throws IOException, InterruptedException {
         new StoreAdmission(stores, clusters.managerState(), progress).require(spec, dryRun);

@@ -1,8 +1,13 @@
 package dev.quorate.app.backup;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.backup.repository.EncryptionGate;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -16,7 +21,8 @@ import java.util.Optional;
 
 /// Runs a [StoreTrial] on each store that a spec adds, and decides whether a failure refuses the
 /// spec. A failure of the secondary store is always a warning, because that store never blocks
-/// backups.
+/// backups. It also asks the [EncryptionGate] about those stores, before a command changes
+/// anything.
 public record StoreAdmission(StoreOpener stores, ManagerState state, ProgressListener progress) {
     private static final Duration LISTING_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
@@ -32,6 +38,61 @@ public record StoreAdmission(StoreOpener stores, ManagerState state, ProgressLis
     public void requireAdded(ClusterSpec current, ClusterSpec desired, boolean dryRun)
             throws IOException, InterruptedException {
         require(added(current.backup(), desired.backup()), desired, dryRun, "Nothing was changed.");
+    }
+
+    /// Refuses the spec of a new cluster if it would start a repository without a choice of
+    /// encryption.
+    ///
+    /// @throws OperatorException with a remedy for a command that can write a recovery kit
+    public static void requireEncryptionChoice(ClusterSpec spec) {
+        List<StoreAddress> undecided = spec.backup().storesWithoutEncryptionChoice();
+        if (!undecided.isEmpty()) {
+            throw refusal(undecided.getFirst(), spec);
+        }
+    }
+
+    /// Like [#requireEncryptionChoice(ClusterSpec)], for a cluster in the state. The stores that
+    /// its spec already uses without a choice continue.
+    public void requireEncryptionChoice(ClusterSpec current, ClusterSpec desired)
+            throws IOException {
+        List<String> known =
+                current.backup().storesWithoutEncryptionChoice().stream()
+                        .map(StoreAdmission::id)
+                        .toList();
+        for (StoreAddress address : desired.backup().storesWithoutEncryptionChoice()) {
+            if (!known.contains(id(address)) && !admitsUnencrypted(address, desired.name())) {
+                throw refusal(address, desired);
+            }
+        }
+    }
+
+    /// A spec from an earlier version may leave the endpoint to the environment.
+    private static String id(StoreAddress address) {
+        return Stores.complete(address).id();
+    }
+
+    private boolean admitsUnencrypted(StoreAddress address, String cluster) throws IOException {
+        VerifyingKey key = state.clusterDirectory(cluster).openPki().signer().verifyingKey();
+        try (var _ = progress.task("Checking " + address);
+                BackupStore store = bounded(cluster, LISTING_TIMEOUT).open(address)) {
+            return EncryptionGate.withoutSpec(address, store, cluster, key).admitsUnencrypted();
+        } catch (OperatorException _) {
+            // A store that cannot be read may be empty.
+            return false;
+        }
+    }
+
+    private static OperatorException refusal(StoreAddress address, ClusterSpec spec) {
+        return EncryptionGate.refusal(
+                address,
+                spec.name(),
+                Remedy.repeat()
+                        .with("--recovery-kit", "FILE")
+                        .comment("encrypts them for the keys in FILE, which you must save")
+                        .or(
+                                Remedy.repeat()
+                                        .with(EncryptionGate.OPTION)
+                                        .comment("stores them unencrypted")));
     }
 
     private void require(
@@ -62,6 +123,12 @@ public record StoreAdmission(StoreOpener stores, ManagerState state, ProgressLis
         for (StoreAddress address : storesOf(spec)) {
             try (var _ = progress.task("Checking " + address)) {
                 boolean inUse = boundedTrial(address, spec.name(), LISTING_TIMEOUT).runReadOnly();
+                if (!inUse && spec.backup().storesWithoutEncryptionChoice().contains(address)) {
+                    OperatorException refusal =
+                            EncryptionGate.refusal(
+                                    address, spec.name(), EncryptionGate.CHOOSE_IN_FILE);
+                    warn("backups will be refused", refusal);
+                }
                 if (dryRun) {
                     nameOmittedRequests(address);
                 } else if (!inUse) {
@@ -78,10 +145,12 @@ public record StoreAdmission(StoreOpener stores, ManagerState state, ProgressLis
     }
 
     private StoreTrial boundedTrial(StoreAddress address, String cluster, Duration timeout) {
-        StoreOpener bounded =
-                (at, settings) ->
-                        stores.open(at, settings.withRetries(1, timeout).fromSpecOf(cluster));
-        return new StoreTrial(bounded, address, cluster);
+        return new StoreTrial(bounded(cluster, timeout), address, cluster);
+    }
+
+    private StoreOpener bounded(String cluster, Duration timeout) {
+        return (at, settings) ->
+                stores.open(at, settings.withRetries(1, timeout).fromSpecOf(cluster));
     }
 
     private List<StoreAddress> storesOf(ClusterSpec spec) {

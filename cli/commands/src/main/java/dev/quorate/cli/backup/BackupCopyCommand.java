@@ -1,9 +1,12 @@
 package dev.quorate.cli.backup;
 
+import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.CopyService;
+import dev.quorate.backup.repository.EncryptionGate;
 import dev.quorate.backup.repository.Stores;
+import dev.quorate.cli.option.NoEncryptionOption;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
@@ -27,7 +30,9 @@ import java.util.Optional;
             "Copy a cluster's backups and archive to another store",
             "Copies only objects that the target lacks and that pass verification. Deletes nothing,"
                     + " needs no identity, and resumes when it is run again. Exits with code 3 if"
-                    + " objects were skipped."
+                    + " objects were skipped.",
+            "Encrypted backups stay encrypted. S3 and Azure receive unencrypted ones only with"
+                    + " --no-encryption, if the spec says so, or if they already have some."
         },
         footer = {
             "  quorate backup copy -c prod --to file:///mnt/offsite",
@@ -78,6 +83,8 @@ public final class BackupCopyCommand extends RepositoryCommand {
             description = "Blob service for --to.")
     private @Nullable String azureEndpoint;
 
+    @Mixin private NoEncryptionOption noEncryption;
+
     @Mixin YesOption yes;
 
     @Override
@@ -85,6 +92,9 @@ public final class BackupCopyCommand extends RepositoryCommand {
         var target = target();
         try (var scope = openTrusted()) {
             var service = services().copies(scope);
+            if (noEncryption.isGiven()) {
+                service.allowUnencrypted();
+            }
             var copied =
                     target.isPresent()
                             ? service.copy(target.get(), terminal())
@@ -94,11 +104,26 @@ public final class BackupCopyCommand extends RepositoryCommand {
             }
             terminal().print(copied, output.format, this::print);
             copied.problems().forEach(terminal()::warning);
-            if (copied.problems().isEmpty()) {
-                return ExitCode.DONE;
+            if (!copied.problems().isEmpty()) {
+                suggest(Subcommand.BACKUP_VERIFY.on(scope.name()).with("--all"));
             }
-            suggest(Subcommand.BACKUP_VERIFY.on(scope.name()).with("--all"));
-            return ExitCode.WARNINGS;
+            if (copied.unencrypted() > 0) {
+                terminal()
+                        .warning(
+                                "skipped %s from before the backups were encrypted"
+                                        .formatted(
+                                                Text.count(
+                                                        copied.unencrypted(),
+                                                        "unencrypted object")));
+                terminal()
+                        .next(
+                                Remedy.repeat()
+                                        .with(EncryptionGate.OPTION)
+                                        .comment("if the target may have them"));
+            }
+            return copied.problems().isEmpty() && copied.unencrypted() == 0
+                    ? ExitCode.DONE
+                    : ExitCode.WARNINGS;
         }
     }
 

@@ -2,6 +2,7 @@ package dev.quorate.cli.backup;
 
 import dev.quorate.Text;
 import dev.quorate.app.snapshot.SnapshotFileService;
+import dev.quorate.cli.option.NoEncryptionOption;
 import dev.quorate.cli.option.WaitOptions;
 import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
@@ -31,6 +32,8 @@ public final class BackupImportCommand extends RepositoryCommand {
     private Path file = Path.of("");
 
     @Mixin private WaitOptions waiting;
+
+    @Mixin private NoEncryptionOption noEncryption;
     @Mixin YesOption yes;
 
     @Override
@@ -40,6 +43,7 @@ public final class BackupImportCommand extends RepositoryCommand {
                         terminal.interruptible(
                                 "The import may be incomplete. Existing backups are unchanged.");
                 var scope = openForWriting()) {
+            noEncryption.applyTo(scope);
             var imported =
                     SnapshotFileService.importInto(
                             scope, file, caller(), waiting.lockTimeout(), terminal);

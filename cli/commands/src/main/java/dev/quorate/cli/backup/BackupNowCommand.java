@@ -5,6 +5,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.cluster.IncompleteLifecycle;
+import dev.quorate.cli.option.NoEncryptionOption;
 import dev.quorate.cli.option.QuietOption;
 import dev.quorate.cli.option.WaitOptions;
 import dev.quorate.cli.option.YesOption;
@@ -24,9 +25,11 @@ import java.io.IOException;
                 + " reads it back and signs it. The backup exists only once its manifest is in the"
                 + " store."
         },
-        footer = {"  quorate backup now", "  quorate backup now -c prod --store s3://etcd-backups"})
+        footer = {"  quorate backup now", "  quorate backup now -c prod --store /mnt/offsite"})
 public final class BackupNowCommand extends RepositoryCommand {
     @Mixin private WaitOptions waiting;
+
+    @Mixin private NoEncryptionOption noEncryption;
     @Mixin YesOption yes;
     @Mixin QuietOption quiet;
 
@@ -44,6 +47,7 @@ public final class BackupNowCommand extends RepositoryCommand {
                                         + " backups are unchanged.");
                 var scope = openForWriting()) {
             IncompleteLifecycle.requireRestored(scope.owner());
+            noEncryption.applyTo(scope);
             var service = services().backups(scope);
             var created = service.create(caller(), waiting.lockTimeout(), terminal);
             var backup = created.backup();

@@ -17,6 +17,7 @@ import dev.quorate.cli.command.FirstBackupView;
 import dev.quorate.cli.command.PlanView;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
+import dev.quorate.cli.option.NoEncryptionOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Format;
 import dev.quorate.manager.claim.SettingsConfirmation;
@@ -167,12 +168,15 @@ record AdoptionFlow(
             AdoptedCluster cluster,
             @Nullable Path file,
             List<String> escrow,
+            NoEncryptionOption noEncryption,
             @Nullable String confirm)
             throws IOException, InterruptedException {
-        boolean onlyAddsKeys = file == null && (!escrow.isEmpty() || kit.isGiven());
+        boolean onlyChangesKeys =
+                file == null && (!escrow.isEmpty() || kit.isGiven() || noEncryption.isGiven());
         AdoptedSpec base =
-                onlyAddsKeys ? cluster.spec() : specs().planChange(cluster, file, terminal);
-        AdoptedSpec desired = kit.protect(base.withEscrow(escrow));
+                onlyChangesKeys ? cluster.spec() : specs().planChange(cluster, file, terminal);
+        AdoptedSpec desired = kit.protect(noEncryption.applyTo(base, file).withEscrow(escrow));
+        specs().requireSafeStores(cluster.spec(), desired, terminal);
         kit.check(desired, terminal);
         var changes = SpecDiff.between(cluster.spec(), desired);
         List<SpecDiff.Change> weakenings = specs().weakenings(cluster, desired);

@@ -25,6 +25,7 @@ import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.ConnectionOptions;
 import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.cli.option.LeakOption;
+import dev.quorate.cli.option.NoEncryptionOption;
 import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
@@ -65,6 +66,8 @@ import java.util.stream.Stream;
                 + " verifies a first backup. The daemon then takes hourly snapshots and archives"
                 + " every change. Quorate writes nothing to the cluster, and changes its members"
                 + " only by command or with --repair.",
+            "A new cluster needs --store. S3 and Azure also need --recovery-kit or"
+                    + " --no-encryption.",
             "--ssh finds the endpoints and certificates on the nodes, and records the nodes as"
                     + " hosts. The name has up to 57 lowercase letters, digits and hyphens.",
             "If the store has backups from a manager that was lost, their --recovery-kit takes them"
@@ -84,11 +87,12 @@ import java.util.stream.Stream;
         footer = {
             "  quorate cluster adopt -c prod --discover --store s3://etcd-backups --recovery-kit"
                     + " prod.kit",
-            "  quorate cluster adopt -c prod --ssh ops@192.0.2.11,ops@192.0.2.12,ops@192.0.2.13",
+            "  quorate cluster adopt -c prod --ssh ops@192.0.2.11,ops@192.0.2.12,ops@192.0.2.13"
+                    + " --store /mnt/backups",
             "  quorate cluster adopt -c prod --endpoints https://192.0.2.11:2379 --cacert ca.crt"
-                    + " --cert c.crt --key c.key",
+                    + " --cert c.crt --key c.key --store /mnt/backups",
             "  quorate cluster adopt -c pg --endpoints 192.0.2.21:2379 --user root --password-file"
-                    + " password.txt",
+                    + " password.txt --store /mnt/backups",
             "  quorate cluster adopt -f prod.yaml --signing-key key.pem",
             "  quorate cluster adopt --deployment shop/prod-quorate"
         })
@@ -140,6 +144,8 @@ public final class ClusterAdoptCommand extends ChangeCommand {
     @Mixin private LeakOption leak;
     @Mixin private EscrowOption escrow;
     @Mixin private KitWriterOption kitOption;
+
+    @Mixin private NoEncryptionOption noEncryption;
     @Mixin OverrideOptions override;
 
     @Option(
@@ -282,6 +288,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
     }
 
     private int adopt(String name) throws IOException, InterruptedException {
+        noEncryption.validate();
         List<String> keys;
         try {
             DnsLabel.ofNewCluster(name);
@@ -318,7 +325,10 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         print(resolved);
         Map<Path, String> secrets = secrets(resolved, nodes, terminal());
         try {
-            AdoptedSpec wanted = kit.protect(baseline.with(external, keys, escrowKeys, repair));
+            AdoptedSpec wanted =
+                    kit.protect(
+                            noEncryption.applyTo(
+                                    baseline.with(external, keys, escrowKeys, repair)));
             String question =
                     baseline.active()
                             ? "Update cluster \"%s\" and take a backup"

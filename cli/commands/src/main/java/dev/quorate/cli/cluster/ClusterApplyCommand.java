@@ -15,6 +15,7 @@ import dev.quorate.cli.command.KitWriterOption;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.EscrowOption;
+import dev.quorate.cli.option.NoEncryptionOption;
 import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.apply.EndpointsHook;
@@ -71,11 +72,14 @@ public final class ClusterApplyCommand extends ChangeCommand {
     @Mixin private EscrowOption escrow;
     @Mixin private KitWriterOption kitOption;
 
+    @Mixin private NoEncryptionOption noEncryption;
+
     private KitUpdate kit = KitUpdate.NONE;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         override.validate(spec.commandLine());
+        noEncryption.validate();
 
         var escrowKeys = escrow.recipients(spec.commandLine());
         try (var cluster = clusters().open(option.required())) {
@@ -93,7 +97,7 @@ public final class ClusterApplyCommand extends ChangeCommand {
                                                 output.format,
                                                 caller(),
                                                 kit)
-                                        .apply(adopted, file, escrowKeys, confirm);
+                                        .apply(adopted, file, escrowKeys, noEncryption, confirm);
                     };
             if (addsKeys && !change.dryRun) {
                 terminal()
@@ -120,7 +124,9 @@ public final class ClusterApplyCommand extends ChangeCommand {
                 service.planApply(
                         cluster,
                         file,
-                        given -> kit.protect(given.withEscrow(escrowKeys)),
+                        given ->
+                                kit.protect(
+                                        noEncryption.applyTo(given, file).withEscrow(escrowKeys)),
                         terminal());
         kit.check(plan.desired(), terminal());
         if (change.dryRun) {
@@ -167,10 +173,12 @@ public final class ClusterApplyCommand extends ChangeCommand {
     }
 
     /// Returns the weakenings that this run asks the operator to confirm. A repair must not depend
-    /// on confirming an earlier weakening. Only a file, or a run with nothing else to do, asks
-    /// about that.
+    /// on confirming an earlier weakening. Only a changed spec, or a run with nothing else to do,
+    /// asks about that.
     private List<SpecDiff.Change> weakenings(ChangePlan plan) throws IOException {
-        return file != null || plan.isNoOp() ? plan.weakenings() : List.of();
+        return file != null || noEncryption.isGiven() || plan.isNoOp()
+                ? plan.weakenings()
+                : List.of();
     }
 
     /// Saves the writes of members that have outlived a restore, and returns whether nothing is

@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
         description = "Adopt, create, inspect, change and destroy clusters",
         footerHeading = "%nExamples:%n",
         footer = {
-            "  quorate cluster adopt -c prod --discover",
+            "  quorate cluster adopt -c prod --discover --store /srv/backups",
             "  quorate cluster create -c dev --local 3",
             "  quorate cluster status -c prod"
         })

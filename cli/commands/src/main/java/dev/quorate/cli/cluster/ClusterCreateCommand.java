@@ -10,6 +10,7 @@ import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.adoption.Baseline;
+import dev.quorate.app.adoption.StoreRequirement;
 import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.backup.FirstBackup;
 import dev.quorate.app.backup.RecoveryCommand;
@@ -30,6 +31,7 @@ import dev.quorate.cli.host.HostKeyPrompt;
 import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.cli.option.EtcdVersionOption;
+import dev.quorate.cli.option.NoEncryptionOption;
 import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.option.SshOptions;
 import dev.quorate.cli.option.StoreOptions;
@@ -135,6 +137,8 @@ public final class ClusterCreateCommand extends ChangeCommand {
     @Mixin private StoreOptions store;
     @Mixin private EscrowOption escrow;
     @Mixin private KitWriterOption kitOption;
+
+    @Mixin private NoEncryptionOption noEncryption;
     @Mixin OverrideOptions override;
 
     private KitUpdate kit = KitUpdate.NONE;
@@ -144,6 +148,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        noEncryption.validate();
         String name = option.name();
         if (name != null) {
             checkName(name);
@@ -188,7 +193,8 @@ public final class ClusterCreateCommand extends ChangeCommand {
                                 wanted.orElse(EtcdVersion.DEFAULT),
                                 ServerSpec.resolve(clusters(), targets))
                         .withEscrow(escrowKeys);
-        ManagedSpec complete = address.map(generated::withStore).orElse(generated);
+        ManagedSpec complete =
+                noEncryption.applyTo(address.map(generated::withStore).orElse(generated));
         var request =
                 ClusterCreator.Request.of(
                         complete, additions(name, escrowKeys), Optional.ofNullable(caDirectory));
@@ -250,10 +256,16 @@ public final class ClusterCreateCommand extends ChangeCommand {
         }
         kit = kitOption.forAdoption(this, read.name(), /* replacesKey= */ false).update();
         kit.requireOwn();
-        AdoptedSpec wanted = kit.protect(read);
+        AdoptedSpec wanted = kit.protect(noEncryption.applyToFile(read));
         Baseline baseline = services().adoptionPlanner().baselineOf(wanted, specFile, terminal());
-        return new AdoptionFlow(services(), terminal(), change, output.format, caller(), kit)
-                .adopt(baseline, wanted, Map.of(), confirm, Terminal.Prompt.NONE);
+        try {
+            return new AdoptionFlow(services(), terminal(), change, output.format, caller(), kit)
+                    .adopt(baseline, wanted, Map.of(), confirm, Terminal.Prompt.NONE);
+        } catch (OperatorException refused) {
+            throw refused.code() == ErrorCode.STORE_REQUIRED
+                    ? refused.withRemedy(StoreRequirement.IN_SPEC)
+                    : refused;
+        }
     }
 
     private int create(ClusterCreator.Request request) throws IOException, InterruptedException {
@@ -267,13 +279,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
         creator.tryStores(plan, change.dryRun, terminal);
         kit.check(plan.spec(), terminal);
         checkHosts(plan.spec());
-        var backup = plan.spec().backup();
-        Optional<StoreAddress> remote = backup.store().filter(StoreAddress::isRemote);
-        if (backup.recipients().isEmpty() && remote.isPresent()) {
-            terminal.warning(
-                    "backups in %s are not encrypted, and they contain every secret in etcd; add --recovery-kit FILE"
-                            .formatted(remote.get()));
-        }
+
         if (change.dryRun) {
             kit.announce(List.of(), terminal);
             return printDryRun(plan);
@@ -428,7 +434,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
     private UnaryOperator<ManagedSpec> additions(String name, List<String> escrowKeys)
             throws IOException {
         kit = kitOption.forCluster(this, name);
-        return given -> kit.protect(given.withEscrow(escrowKeys));
+        return given -> kit.protect(noEncryption.applyToFile(given).withEscrow(escrowKeys));
     }
 
     private void checkName(String given) {

@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.ShellText;
 import dev.quorate.Text;
+import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
@@ -22,8 +23,10 @@ import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;
 
@@ -54,7 +57,7 @@ import java.util.stream.Collectors;
                 + " continuously. Then kills the leader and deletes its data, deletes keys and"
                 + " restores them, loses the whole cluster, and restores it to the latest point."
                 + " Takes about a minute and removes everything afterward. Your own clusters are"
-                + " not affected."
+                + " not affected. In S3 or Azure, the backups are encrypted with a temporary key."
         },
         footer = {
             "  quorate demo",
@@ -128,7 +131,7 @@ public final class DemoCommand extends BaseCommand {
                 if (address.isPresent()) {
                     // The cluster has no backups yet that would stay behind.
                     cluster.write(
-                            cluster.spec().withStore(address.get()),
+                            withStore(shell, cluster.spec(), address.get()),
                             new SettingsConfirmation(SpecDiff.STORE_FIELDS));
                 }
                 if (ui) {
@@ -141,6 +144,18 @@ public final class DemoCommand extends BaseCommand {
             restore(shell, acknowledged);
         }
         return ExitCode.DONE;
+    }
+
+    /// Encrypts the backups in a remote store. Their key is deleted with them when the demo ends.
+    private static ManagedSpec withStore(DemoShell shell, ManagedSpec spec, StoreAddress store)
+            throws IOException {
+        if (!store.isRemote()) {
+            return spec.withStore(store);
+        }
+        String identity = AgeIdentities.generate();
+        shell.services().daemonIdentities().save(spec.name(), identity + "\n");
+        return spec.withStore(store)
+                .withRecipients(AgeIdentities.of(List.of(identity)).recipients().texts());
     }
 
     /// Returns the given etcd version, or else an installed one, because a machine that cannot

@@ -34,16 +34,17 @@ final class DemoDaemon implements AutoCloseable {
         ClusterReconciler.Binaries binaries =
                 version -> services.ports().installer().binaries(version, terminal);
         var metrics = new Metrics(BuildVersion.read(), services.clock());
+        AgeIdentities identities = services.daemonIdentities().configured();
         var daemon =
                 new Daemon(
                         services.clusters().managerState(),
                         binaries,
-                        services.jobs(binaries, AgeIdentities.NONE),
+                        services.jobs(binaries, identities),
                         metrics,
                         HttpListener.of(
                                 services,
                                 metrics,
-                                AgeIdentities.NONE,
+                                identities,
                                 listen,
                                 Optional.empty(),
                                 MonotonicClock.SYSTEM),

@@ -102,6 +102,7 @@ class MetricsPageTest {
                         backup.store(),
                         Optional.of(new StoreAddress.Directory(root.resolve("second"))),
                         backup.recipients(),
+                        backup.encryptionDisabled(),
                         backup.escrow(),
                         backup.snapshots(),
                         backup.archive(),

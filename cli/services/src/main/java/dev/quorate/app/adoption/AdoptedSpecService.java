@@ -91,6 +91,14 @@ public final class AdoptedSpecService {
         return desired;
     }
 
+    /// Refuses a change that leaves new backups without a store, or without a choice of encryption.
+    public void requireSafeStores(
+            ClusterSpec current, AdoptedSpec desired, ProgressListener progress)
+            throws IOException {
+        StoreRequirement.checkChange(current, desired, clusters.managerState());
+        admission(progress).requireEncryptionChoice(current, desired);
+    }
+
     /// Returns what a spec from [#planChange] weakens.
     public List<SpecDiff.Change> weakenings(AdoptedCluster cluster, AdoptedSpec desired)
             throws IOException {

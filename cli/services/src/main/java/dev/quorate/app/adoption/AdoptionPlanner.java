@@ -10,6 +10,7 @@ import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClaimService;
 import dev.quorate.app.backup.ControlPlaneBackup;
+import dev.quorate.app.backup.StoreAdmission;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.cluster.IncompleteLifecycle;
 import dev.quorate.app.kit.RecoveryKit;
@@ -20,6 +21,7 @@ import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.repository.EndorsementScan;
 import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.control.Cluster;
@@ -31,6 +33,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.value.ClusterId;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -53,24 +56,28 @@ import java.util.stream.Stream;
 /// 3. Connect to etcd with temporary copies of the credentials, and check the access.
 /// 4. With the kit of another manager's backups, plan the [KitTakeover]. Without a kit or a trusted
 ///    key, refuse a store that has such backups.
+/// 5. Unless it is a takeover, require a store and, for a new remote one, a choice of encryption.
 public final class AdoptionPlanner {
     private final Clusters clusters;
     private final ExistingBackups existing;
     private final ClaimService claims;
     private final EtcdChecks etcdChecks;
     private final KitTakeover.Recoveries recoveries;
+    private final StoreOpener stores;
 
     public AdoptionPlanner(
             Clusters clusters,
             ExistingBackups existing,
             ClaimService claims,
             EtcdChecks etcdChecks,
-            KitTakeover.Recoveries recoveries) {
+            KitTakeover.Recoveries recoveries,
+            StoreOpener stores) {
         this.clusters = clusters;
         this.existing = existing;
         this.claims = claims;
         this.etcdChecks = etcdChecks;
         this.recoveries = recoveries;
+        this.stores = stores;
     }
 
     /// The facts that the checks found about a cluster.
@@ -287,6 +294,9 @@ public final class AdoptionPlanner {
         } else if (trust.isEmpty()) {
             existing.check(spec, trust, progress);
         }
+        if (!baseline.takesOver()) {
+            requireSafeStores(baseline, spec, progress);
+        }
         var weakenings = new ArrayList<>(weakenings(RepairOptIn.before(registry, spec), baseline));
         recovery.ifPresent(found -> weakenings.addAll(found.takeover().weakenings()));
         List<String> warnings = warnings(spec, etcd, baseline);
@@ -315,6 +325,19 @@ public final class AdoptionPlanner {
             }
         }
         return plan;
+    }
+
+    private void requireSafeStores(Baseline baseline, AdoptedSpec spec, ProgressListener progress)
+            throws IOException {
+        ManagerState state = clusters.managerState();
+        Optional<ClusterSpec> current = baseline.stored().or(baseline::signed);
+        if (current.isEmpty()) {
+            StoreRequirement.checkNew(spec, state);
+            StoreAdmission.requireEncryptionChoice(spec);
+            return;
+        }
+        StoreRequirement.checkChange(current.get(), spec, state);
+        new StoreAdmission(stores, state, progress).requireEncryptionChoice(current.get(), spec);
     }
 
     /// Compares with an earlier registration, even a forgotten one, and with the repository.
@@ -402,11 +425,7 @@ public final class AdoptionPlanner {
         }
         clusters.managerState().sharing().warning(spec).map(Warning::text).ifPresent(warnings::add);
         ControlPlaneBackup.unprotected(spec).map(Warning::text).ifPresent(warnings::add);
-        if (!encrypted(spec)) {
-            warnings.add(
-                    "backups are not encrypted, and they contain every secret in etcd; add"
-                            + " --recovery-kit FILE");
-        }
+
         Optional<Path> directory = clusters.managerState().storeOf(spec).directory();
         if (directory.isPresent() && directory.get().startsWith(clusters.stateRoot())) {
             warnings.add(

@@ -11,6 +11,7 @@ import dev.quorate.app.adoption.AdoptionPlanner.Trust;
 import dev.quorate.app.takeover.InheritedBackups;
 import dev.quorate.app.takeover.ManagerTakeover;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.EncryptionGate;
 import dev.quorate.backup.repository.FencedStore;
 import dev.quorate.backup.repository.StoreClaims;
 import dev.quorate.backup.repository.Stores;
@@ -75,9 +76,13 @@ public final class ExistingBackups {
             if (isConfigured(name, address)) {
                 // The state then learns whether its key was replaced.
                 StoredClusterState state = clusters.managerState().clusterDirectory(name);
+                var encryption =
+                        EncryptionGate.withoutSpec(address, store, name, key.verifyingKey());
                 repository =
                         BackupRepository.open(
-                                new FencedStore(store, state, uid, key.verifyingKey(), true), name);
+                                new FencedStore(
+                                        store, state, uid, key.verifyingKey(), true, encryption),
+                                name);
             }
             if (trusted == null) {
                 requireOwner(repository, uid, key.verifyingKey());

@@ -186,7 +186,7 @@ public final class NodeDiscovery {
                             .formatted(found.source()),
                     Subcommand.CLUSTER_ADOPT
                             .on(cluster)
-                            .with("--discover")
+                            .with("--discover", "--store", "ADDRESS")
                             .comment("run it on " + given.host()));
         }
         return new Node(target, files, found);

@@ -93,7 +93,7 @@ public final class SingleRun {
                             .formatted(directory.stateStore().location("")),
                     Subcommand.CLUSTER_ADOPT
                             .on("prod")
-                            .with("--discover")
+                            .with("--discover", "--store", "ADDRESS")
                             .or(
                                     Remedy.check(
                                             "without a state directory, pass --spec and"

@@ -97,9 +97,19 @@ final class ProductionChecklist {
         if (secondary.isPresent() && survivesThisMachine(secondary.get())) {
             return item.ok("copied to " + secondary.get());
         }
-        return item.note(
-                primary + " may be lost with this machine",
-                changeSpec("set spec.backup.store: " + StoreAddressParser.remoteForms()));
+        return item.note(primary + " may be lost with this machine", moveToRemoteStore());
+    }
+
+    /// A remote store needs a choice of encryption in the same change.
+    private Remedy moveToRemoteStore() throws IOException {
+        String edit = "set spec.backup.store: " + StoreAddressParser.remoteForms();
+        if (spec.backup().encryptionDisabled() || !spec.backup().recipients().isEmpty()) {
+            return changeSpec(edit);
+        }
+        if (ClusterRegistry.hasGivenKey(cluster)) {
+            return changeSpec(edit + ", and spec.backup.encryption.recipients: [AGE_KEY]");
+        }
+        return changeSpec(edit).with("--recovery-kit", name + ".kit");
     }
 
     private static boolean survivesThisMachine(StoreAddress address) {

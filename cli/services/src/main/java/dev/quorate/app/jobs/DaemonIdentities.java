@@ -98,21 +98,29 @@ public final class DaemonIdentities {
 
     /// Returns the file that [#save] writes.
     public Path fileFor(RecoveryKit kit) {
-        return directory().resolve(kit.cluster() + ".txt");
+        return fileFor(kit.cluster());
+    }
+
+    private Path fileFor(String cluster) {
+        return directory().resolve(cluster + ".txt");
     }
 
     /// Saves a kit's backup identity for the owner of the state directory, who runs the daemon.
     /// Earlier identities stay, because retained backups may need them.
     public void save(RecoveryKit kit) throws IOException {
-        Path file = fileFor(kit);
+        save(kit.cluster(), kit.backupIdentities());
+    }
+
+    /// Like [#save(RecoveryKit)], for the lines of an identity file.
+    public void save(String cluster, String identities) throws IOException {
+        Path file = fileFor(cluster);
         String saved = Files.exists(file) ? Files.readString(file) : "";
-        if (saved.contains(kit.backupIdentities())) {
+        if (saved.contains(identities)) {
             return;
         }
         DurableFiles.directory(clusters.stateRoot());
         DurableFiles.directoryOfOwner(directory());
-        DurableFiles.replace(
-                file, (kit.backupIdentities() + saved).getBytes(StandardCharsets.UTF_8));
+        DurableFiles.replace(file, (identities + saved).getBytes(StandardCharsets.UTF_8));
         DurableFiles.giveToOwner(file);
     }
 

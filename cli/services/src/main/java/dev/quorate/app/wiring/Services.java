@@ -259,7 +259,12 @@ public final class Services {
 
     public AdoptionPlanner adoptionPlanner() {
         return new AdoptionPlanner(
-                clusters, existingBackups(), claims(), ports.etcdChecks(), this::kitRecovery);
+                clusters,
+                existingBackups(),
+                claims(),
+                ports.etcdChecks(),
+                this::kitRecovery,
+                stores);
     }
 
     public AdoptedSpecService adoptedSpecs() {

@@ -62,7 +62,7 @@ public final class ClusterRegistry {
     public static final Remedy FIRST_STEPS =
             Subcommand.CLUSTER_ADOPT
                     .on("NAME")
-                    .with("--discover")
+                    .with("--discover", "--store", "ADDRESS")
                     .comment("back up the etcd on this machine")
                     .or(
                             Subcommand.CLUSTER_CREATE

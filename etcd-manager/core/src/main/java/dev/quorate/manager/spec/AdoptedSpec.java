@@ -37,6 +37,11 @@ public record AdoptedSpec(
     }
 
     @Override
+    public AdoptedSpec withoutEncryption() {
+        return (AdoptedSpec) ClusterSpec.super.withoutEncryption();
+    }
+
+    @Override
     public AdoptedSpec withEscrow(List<String> added) {
         return (AdoptedSpec) ClusterSpec.super.withEscrow(added);
     }

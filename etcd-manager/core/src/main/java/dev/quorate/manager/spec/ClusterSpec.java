@@ -134,7 +134,9 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
 
     /// @param store the backup store; empty for `store` in the state directory
     /// @param secondary the store in which the daemon keeps a copy, if any
-    /// @param recipients age public keys to encrypt backups for; empty disables encryption
+    /// @param recipients age public keys to encrypt backups for; empty for unencrypted backups
+    /// @param encryptionDisabled whether the operator has chosen unencrypted backups. A spec that
+    ///   only lacks recipients has made no choice
     /// @param escrow age public keys for the escrow copy of Quorate's own keys and records, which
     ///   is stored with the backups; empty disables escrow
     /// @param snapshots the snapshot schedule, if any
@@ -144,6 +146,7 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
             Optional<StoreAddress> store,
             Optional<StoreAddress> secondary,
             List<String> recipients,
+            boolean encryptionDisabled,
             List<String> escrow,
             Optional<CronSchedule> snapshots,
             Optional<FlushSettings> archive,
@@ -154,7 +157,23 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
             var primary = store.map(StoreAddress::id).orElse("");
             secondary = secondary.filter(other -> !other.id().equals(primary));
             recipients = List.copyOf(recipients);
+            encryptionDisabled = encryptionDisabled && recipients.isEmpty();
             escrow = List.copyOf(escrow);
+        }
+
+        /// Returns whether the daemon takes backups.
+        public boolean isAutomatic() {
+            return snapshots.isPresent() || archive.isPresent();
+        }
+
+        /// Returns the remote stores, unless these settings say whether to encrypt.
+        public List<StoreAddress> storesWithoutEncryptionChoice() {
+            if (encryptionDisabled || !recipients.isEmpty()) {
+                return List.of();
+            }
+            return Stream.concat(store.stream(), secondary.stream())
+                    .filter(StoreAddress::isRemote)
+                    .toList();
         }
 
         private BackupSettings with(
@@ -163,6 +182,7 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
                     store,
                     secondary,
                     recipients,
+                    encryptionDisabled,
                     escrow,
                     snapshots,
                     archive,
@@ -207,10 +227,25 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
         return desiredMembers().map(members -> (members - 1) | 1).orElse(1);
     }
 
-    /// Returns a copy that encrypts backups for these recipients; an empty list disables
-    /// encryption.
+    /// Returns a copy that encrypts backups for these recipients, if there are any.
     default ClusterSpec withRecipients(List<String> wanted) {
         return withBackup(backup().with(backup().store(), wanted, backup().escrow()));
+    }
+
+    /// Returns a copy with the choice of unencrypted backups.
+    default ClusterSpec withoutEncryption() {
+        BackupSettings old = backup();
+        return withBackup(
+                new BackupSettings(
+                        old.store(),
+                        old.secondary(),
+                        List.of(),
+                        /* encryptionDisabled= */ true,
+                        old.escrow(),
+                        old.snapshots(),
+                        old.archive(),
+                        old.retention(),
+                        old.verification()));
     }
 
     /// Returns a copy with further escrow recipients.
@@ -228,6 +263,7 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
                         primary,
                         secondary,
                         old.recipients(),
+                        old.encryptionDisabled(),
                         old.escrow(),
                         old.snapshots(),
                         old.archive(),

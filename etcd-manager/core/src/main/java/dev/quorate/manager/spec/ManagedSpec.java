@@ -110,6 +110,11 @@ public record ManagedSpec(
     }
 
     @Override
+    public ManagedSpec withoutEncryption() {
+        return (ManagedSpec) ClusterSpec.super.withoutEncryption();
+    }
+
+    @Override
     public ManagedSpec withEscrow(List<String> added) {
         return (ManagedSpec) ClusterSpec.super.withEscrow(added);
     }

@@ -100,6 +100,7 @@ public final class ChangeService {
         Cluster cluster = target.cluster();
         if (target instanceof ChangePlan.Managed managed) {
             requirePermittedNames(managed, intent);
+            stores.requireEncryptionChoice(managed.current(), managed.desired());
         }
         var preview = preview(target, intent);
         if (preview.end() instanceof Refuse refuse

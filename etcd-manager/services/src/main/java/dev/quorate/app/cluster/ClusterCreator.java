@@ -143,6 +143,7 @@ public final class ClusterCreator {
         var spec = clusters.checkSharing(spec(request, interrupted), progress);
         if (interrupted.isEmpty()) {
             registry.requireNameUnused(spec.name());
+            stores.requireEncryptionChoice(spec);
         }
         if (request.caDirectory().isPresent()) {
             ClusterCas cas = ClusterPki.checkCas(request.caDirectory().get(), clock.instant());

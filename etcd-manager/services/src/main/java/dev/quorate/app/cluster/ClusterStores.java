@@ -17,6 +17,12 @@ public interface ClusterStores {
     /// Completes an address, and keeps the settings of a stored one if that names the same bucket.
     StoreAddress complete(StoreAddress address, StoreAddress stored);
 
+    /// Refuses the spec of a new cluster if a store needs a choice of encryption that it lacks.
+    void requireEncryptionChoice(ClusterSpec spec);
+
+    /// Like [#requireEncryptionChoice(ClusterSpec)], for a change of the spec.
+    void requireEncryptionChoice(ClusterSpec current, ClusterSpec desired) throws IOException;
+
     /// Tries the stores of a new cluster, and fails if the primary store cannot be used.
     void require(ClusterSpec spec, boolean dryRun, ProgressListener progress)
             throws IOException, InterruptedException;

@@ -20,6 +20,7 @@ import dev.quorate.app.restore.RestoreRequest.ToFile;
 import dev.quorate.app.restore.RestoreRequest.Undecided;
 import dev.quorate.backup.catalog.DrillRecord.Phases;
 import dev.quorate.backup.format.Agreement;
+import dev.quorate.backup.repository.EncryptionGate;
 import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.certs.ClusterCas;
 import dev.quorate.certs.ClusterPki;
@@ -31,6 +32,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.value.DnsLabel;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.PhaseClock;
 import dev.quorate.restore.PhaseClock.Part;
 import dev.quorate.restore.RestorePlan;
@@ -204,11 +206,39 @@ public final class RestoreService {
                 source.isPresent()
                         ? builder.inheriting(source.get())
                         : withoutSource(builder, cluster);
+        checkEncryptionChoice(spec, source, plan, progress);
         if (cluster.caDirectory().isPresent()) {
             ClusterCas cas = ClusterPki.checkCas(cluster.caDirectory().get(), clock.instant());
             MemberCertificates.requirePermitted(cas, spec.hosts(), spec.extraNames());
         }
         return spec;
+    }
+
+    /// Refuses a spec file that starts a remote repository without a choice of encryption. The
+    /// restore of a repository that itself has made no choice is never refused; only the new
+    /// cluster's uploads are.
+    private void checkEncryptionChoice(
+            ManagedSpec spec,
+            Optional<ClusterSpec> source,
+            RestorePlan plan,
+            ProgressListener progress) {
+        List<StoreAddress> undecided = spec.backup().storesWithoutEncryptionChoice();
+        if (undecided.isEmpty()) {
+            return;
+        }
+        boolean sourceIsUndecided =
+                source.isPresent()
+                        && !source.get().backup().storesWithoutEncryptionChoice().isEmpty();
+        boolean readsUnencrypted = scope.address().isRemote() && plan.base().encryption().isEmpty();
+        if (!sourceIsUndecided && !readsUnencrypted) {
+            throw EncryptionGate.refusal(
+                    undecided.getFirst(), spec.name(), EncryptionGate.CHOOSE_IN_FILE);
+        }
+        if (!spec.name().equals(scope.name())) {
+            progress.warning(
+                    "cluster \"%s\" will upload no backups to %s until its spec says whether to encrypt them"
+                            .formatted(spec.name(), undecided.getFirst()));
+        }
     }
 
     private ManagedSpec withoutSource(RestoredSpec builder, NewCluster cluster)
@@ -455,6 +485,9 @@ public final class RestoreService {
                         report.phases());
             }
             ClusterStore.noteLocation(clusters.managerState(), cluster, progress);
+            if (!cluster.spec().backup().storesWithoutEncryptionChoice().isEmpty()) {
+                progress.next(EncryptionGate.choose(cluster.spec()));
+            }
             time.assign(report.phases());
             // The rest has created the CAs and the state of the cluster.
             time.end(Part.INSTALL);

@@ -120,6 +120,7 @@ public record Condition(
         SECONDARY_FAILING("SecondaryFailing", Type.PROTECTION, Severity.WARNING),
         ESCROW_OUTDATED("EscrowOutdated", Type.PROTECTION, Severity.WARNING),
         KIT_OUTDATED("KitOutdated", Type.PROTECTION, Severity.WARNING),
+        ENCRYPTION_UNDECIDED("EncryptionUndecided", Type.PROTECTION, Severity.WARNING),
         CERTIFICATE_EXPIRING("CertificateExpiring", Type.CERTIFICATES, Severity.WARNING),
         CA_EXPIRING("CaExpiring", Type.CERTIFICATES, Severity.WARNING),
         CA_KEY_SHARED("CaKeyShared", Type.CERTIFICATES, Severity.WARNING),

@@ -284,9 +284,9 @@ final class ProtectionRules {
                     case ManagedSpec _ -> false;
                 };
         BackupSettings backup = facts.spec().backup();
-        boolean automatic = backup.snapshots().isPresent() || backup.archive().isPresent();
+
         if (!statefulSet
-                || automatic
+                || backup.isAutomatic()
                 || backup.store().filter(StoreAddress::isRemote).isPresent()) {
             return Optional.empty();
         }

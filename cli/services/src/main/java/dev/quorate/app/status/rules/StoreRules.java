@@ -11,6 +11,7 @@ import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.SecondaryReport;
+import dev.quorate.backup.repository.EncryptionGate;
 import dev.quorate.backup.repository.FencedStore;
 import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.backup.status.StoreInventory;
@@ -39,7 +40,8 @@ public final class StoreRules {
                     StoreRules::secondary,
                     Rule.single(StoreRules::escrowMissing),
                     Rule.single(StoreRules::escrowOutdated),
-                    Rule.single(StoreRules::kitOutdated));
+                    Rule.single(StoreRules::kitOutdated),
+                    Rule.single(StoreRules::encryptionUndecided));
 
     /// The limit of the alert QuorateClockSkew. The store reports whole seconds.
     private static final Duration CLOCK_SKEW_MAX = Duration.ofSeconds(2);
@@ -269,6 +271,21 @@ public final class StoreRules {
                                 Subcommand.BACKUP_NOW
                                         .on(facts.name())
                                         .comment("also uploads the escrow")));
+    }
+
+    static Optional<Condition> encryptionUndecided(ClusterFacts facts) {
+        List<StoreAddress> undecided = facts.spec().backup().storesWithoutEncryptionChoice();
+        ClusterFacts.SettingsFacts settings = facts.manager().settings();
+        // Recipients that the spec has dropped without confirmation have their own condition.
+        if (undecided.isEmpty() || settings.onlyRestores() || !settings.recipients().isEmpty()) {
+            return Optional.empty();
+        }
+        String message =
+                "the spec does not say whether to encrypt the backups in %s, which contain every secret in etcd; an existing repository continues unencrypted, and a new one gets no backups"
+                        .formatted(undecided.getFirst());
+        return Optional.of(
+                Condition.of(Reason.ENCRYPTION_UNDECIDED, message)
+                        .withRemedy(EncryptionGate.choose(facts.spec())));
     }
 
     static Optional<Condition> kitOutdated(ClusterFacts facts) {

@@ -91,9 +91,11 @@ final class PolicyFormat {
                 keys.mapping("archive", "Continuous archiving of every change.")
                         .unlessDisabled(BackupSettings::archive, PolicyFormat::archive);
         var encryption =
-                recipients(
-                        keys.mapping("encryption", "Encrypts new backups.")
-                                .of(BackupSettings::recipients));
+                encryption(
+                        keys.mapping(
+                                "encryption",
+                                "Encrypts new backups. A new repository in S3 or Azure needs this"
+                                        + " section."));
         var escrow =
                 recipients(
                         keys.mapping("escrow", "Stores an encrypted copy of Quorate's own keys.")
@@ -118,10 +120,12 @@ final class PolicyFormat {
                                 "is the same as backup.store",
                                 "use another bucket or directory");
             }
+            Optional<List<String>> recipients = encryption.get(in);
             return new BackupSettings(
                     primary,
                     copy,
-                    encryption.get(in),
+                    recipients.orElse(List.of()),
+                    /* encryptionDisabled= */ recipients.isEmpty(),
                     escrow.get(in),
                     snapshots.get(in),
                     archive.get(in),
@@ -138,6 +142,36 @@ final class PolicyFormat {
                 keys.key("flushBytes", size("64KiB", "256MiB"), FlushSettings::flushBytes)
                         .byDefault("4MiB", "The size at which changes are uploaded early.");
         return in -> new FlushSettings(every.get(in), bytes.get(in));
+    }
+
+    /// Decodes the recipients, which are absent only if the spec says `enabled: false`.
+    private static Decoder<Optional<List<String>>> encryption(Keys<BackupSettings> keys) {
+        var enabled =
+                keys.keyIf("enabled", ValueType.BOOLEAN, PolicyFormat::statedEncryption)
+                        .byDefault(
+                                "true",
+                                "Set to false to store unencrypted backups in S3 or Azure.");
+        var recipients =
+                keys.keyIf(
+                                "recipients",
+                                RECIPIENTS,
+                                backup ->
+                                        Optional.of(backup.recipients())
+                                                .filter(all -> !all.isEmpty()))
+                        .required("The age public keys to encrypt for.");
+        return in -> {
+            if (keys.mapping.section(in).isEmpty()) {
+                return Optional.of(List.of());
+            }
+            if (!enabled.get(in)) {
+                return Optional.empty();
+            }
+            return Optional.of(recipients.read(in).orElse(List.of()));
+        };
+    }
+
+    private static Optional<Boolean> statedEncryption(BackupSettings backup) {
+        return backup.encryptionDisabled() ? Optional.of(false) : Optional.empty();
     }
 
     private static Decoder<List<String>> recipients(Keys<List<String>> section) {

@@ -113,6 +113,7 @@ public record Shape(List<Condition> members, int spares, EtcdVersion version) {
                                 Optional.empty(),
                                 Optional.empty(),
                                 List.of(),
+                                false,
                                 List.of(),
                                 Optional.empty(),
                                 Optional.empty(),

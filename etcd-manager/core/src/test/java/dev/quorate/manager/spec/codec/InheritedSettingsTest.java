@@ -56,6 +56,31 @@ class InheritedSettingsTest {
     }
 
     @Test
+    void inheritsTheChoiceOfUnencryptedBackupsUnlessTheFileHasRecipients() {
+        SpecReader reader = READER.inheriting(SOURCE.withoutEncryption());
+
+        assertThat(read(reader, "").backup().encryptionDisabled()).isTrue();
+        assertThat(
+                        read(
+                                        reader,
+                                        "backup: {encryption: {recipients: [%s]}}"
+                                                .formatted(RECIPIENT))
+                                .backup())
+                .isEqualTo(SOURCE.backup());
+    }
+
+    /// Earlier versions stored no section for unencrypted backups, whatever the operator wrote.
+    @Test
+    void takesNoChoiceFromASourceThatOnlyLacksRecipients() {
+        String stored = SpecWriter.yaml(SOURCE.withRecipients(List.of()));
+        ClusterSpec source = READER.readStored("cluster.yaml", stored).orThrow();
+
+        assertThat(stored).doesNotContain("encryption");
+        assertThat(read(READER.inheriting(source), "").backup().storesWithoutEncryptionChoice())
+                .containsExactly(SOURCE.backup().store().orElseThrow());
+    }
+
+    @Test
     void inheritsTheSameSettingsAsAGeneratedSpec() {
         var spec = restored("");
 
@@ -75,7 +100,7 @@ class InheritedSettingsTest {
                     backup: {store: "s3://other"}           | ~backup.store
                     backup: {store: "azure://acme/other"}   | ~backup.store -backup.s3.region -backup.s3.pathStyle
                     backup: {store: "file:///srv/other"}    | ~backup.store -backup.s3.region -backup.s3.pathStyle
-                    backup: {encryption: {enabled: false}}  | -backup.encryption.recipients
+                    backup: {encryption: {enabled: false}}  | -backup.encryption.recipients +backup.encryption.enabled
                     backup: {escrow: {enabled: false}}      | -backup.escrow.recipients
                     drills: {enabled: false}                | -drills.cron -drills.timeZone
                     objectives: {enabled: false}            | -objectives.rpo -objectives.rto

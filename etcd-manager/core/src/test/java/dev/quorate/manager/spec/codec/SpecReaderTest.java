@@ -76,6 +76,7 @@ class SpecReaderTest {
                                                         StoreAddress.parse("file:///srv/backups")),
                                                 Optional.empty(),
                                                 List.of(),
+                                                false,
                                                 List.of(),
                                                 Optional.of(schedule("0 * * * *", "Europe/Berlin")),
                                                 Optional.of(
@@ -125,6 +126,7 @@ class SpecReaderTest {
                                                 Optional.empty(),
                                                 Optional.empty(),
                                                 List.of(),
+                                                false,
                                                 List.of(),
                                                 Optional.of(schedule("0 * * * *", "UTC")),
                                                 Optional.of(

@@ -198,6 +198,7 @@ class SpecWriterTest {
                                     random.nextBoolean()
                                             ? List.of()
                                             : List.of(RECIPIENT, RECIPIENT),
+                                    random.nextBoolean(),
                                     random.nextBoolean() ? List.of() : List.of(RECIPIENT),
                                     maybe(schedule()),
                                     Optional.of(

@@ -12,6 +12,7 @@ import dev.quorate.backup.history.Branches;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.repository.AgeTestKeys;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.EncryptionGate;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.retention.Pruner;
 import dev.quorate.backup.retention.RetentionPolicy;
@@ -269,6 +270,11 @@ final class HistoryWorld implements Clock, Closeable {
                         new HashMap<>(),
                         scratch,
                         () -> {},
+                        EncryptionGate.withoutSpec(
+                                new StoreAddress.Directory(Path.of("/copy")),
+                                secondary,
+                                CLUSTER,
+                                key.verifyingKey()),
                         TransferListener.none(),
                         this);
         assertThat(
