@@ -67,8 +67,8 @@ class ArchitectureRulesTest {
                     planted(
                             "prunes are in the history",
                             "dev.quorate.app.jobs.Sweeper",
-                            "class Sweeper { Object o = new dev.quorate.backup.retention.Pruner("
-                                    + "null, null, null, null, null); }"),
+                            "class Sweeper { Object o = new dev.quorate.backup.retention.Pruner();"
+                                    + " }"),
                     planted(
                             "core services do not use features",
                             "dev.quorate.app.status.Upward",
@@ -264,6 +264,7 @@ class ArchitectureRulesTest {
                             "public class Screen { int run(dev.quorate.app.Service s,"
                                 + " dev.quorate.backup.Cleaner c) { s.clean(c); return c.size(); }"
                                 + " }"),
+                    planted("", "dev.quorate.backup.retention.Pruner", "public class Pruner {}"),
                     planted("", "dev.quorate.manager.apply.Step", "public class Step {}"),
                     planted(
                             "",

@@ -349,7 +349,7 @@ public final class Pruner {
         List<Manifest> expired =
                 plan.expired().stream().filter(backup -> !corrupt.containsKey(backup)).toList();
 
-        History.Entry entry = beginEntry(plan, expired, before);
+        History.Entry entry = beginEntry(plan, expired);
         recordGaps(plan, before); // The point of no return.
         recordPruned(expired, plan, before);
         List<Manifest> removed = removal.remove(expired);
@@ -363,9 +363,7 @@ public final class Pruner {
                 removed, segments.size(), plan.orphans().size(), bytes, waiting, problems);
     }
 
-    private History.Entry beginEntry(
-            PrunePlan plan, List<Manifest> expired, SnapshotUploader.Gate before)
-            throws IOException, InterruptedException {
+    private History.Entry beginEntry(PrunePlan plan, List<Manifest> expired) throws IOException {
         if (expired.isEmpty() && plan.log().removed().isEmpty() && plan.orphans().isEmpty()) {
             return () -> {};
         }
@@ -375,7 +373,6 @@ public final class Pruner {
         if (!plan.orphans().isEmpty()) {
             objects.add(Text.count(plan.orphans().size(), "incomplete upload"));
         }
-        before.pass();
         return history.begin("%s (%s)".formatted(String.join(", ", objects), policy.text()));
     }
 

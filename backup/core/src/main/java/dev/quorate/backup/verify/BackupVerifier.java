@@ -38,7 +38,23 @@ public final class BackupVerifier {
             VerificationLevel level,
             Optional<Problem> problem,
             Optional<VerificationEvidence> evidence,
-            Optional<String> note) {}
+            Optional<String> note) {
+        static final Finding STRUCTURE =
+                new Finding(
+                        VerificationLevel.STRUCTURE,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty());
+
+        /// @param why why level `hashkv` was not reached
+        static Finding structureOnly(String why) {
+            return new Finding(
+                    VerificationLevel.STRUCTURE,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.of(why));
+        }
+    }
 
     /// @param trusted the key that must have signed each backup
     public BackupVerifier(
@@ -175,8 +191,8 @@ public final class BackupVerifier {
             case Answer.Disputed(var problem) -> disputed(backup, problem);
             case Answer.Unknown(var why) when wanted.atLeast(VerificationLevel.HASHKV) ->
                     withoutSample(backup, why);
-            case Answer.Unknown _ -> recordStructure(backup, Optional.empty());
-            case Answer.Unreadable(var why) -> recordStructure(backup, Optional.of(why));
+            case Answer.Unknown _ -> recordVerdict(backup, Finding.STRUCTURE);
+            case Answer.Unreadable(var why) -> recordVerdict(backup, Finding.structureOnly(why));
         };
     }
 
@@ -185,7 +201,7 @@ public final class BackupVerifier {
     private Verdict withoutSample(Backup backup, String why)
             throws IOException, InterruptedException {
         // No member has answered now, so the record must not clear or postdate a mismatch.
-        Verdict structure = recordStructure(backup, Optional.of(why));
+        Verdict structure = recordVerdict(backup, Finding.structureOnly(why));
         boolean confirmed =
                 backup.verifications().stream()
                         .anyMatch(earlier -> earlier.level() == VerificationLevel.HASHKV);
@@ -196,18 +212,11 @@ public final class BackupVerifier {
         return structure;
     }
 
-    private Verdict recordStructure(Backup backup, Optional<String> note)
-            throws IOException, InterruptedException {
-        return recordVerdict(
-                backup,
-                new Finding(VerificationLevel.STRUCTURE, Optional.empty(), Optional.empty(), note));
-    }
-
     /// Reports a mismatch without recording it, so that one corrupt member cannot invalidate good
     /// backups.
     private Verdict disputed(Backup backup, String problem)
             throws IOException, InterruptedException {
-        var itself = recordStructure(backup, Optional.empty());
+        var itself = recordVerdict(backup, Finding.STRUCTURE);
         return new Verdict(
                 backup,
                 itself.level(),
@@ -218,9 +227,9 @@ public final class BackupVerifier {
     private Verdict changesAreWrong(Backup backup, String problem, long revision)
             throws IOException, InterruptedException {
         var itself =
-                recordStructure(
+                recordVerdict(
                         backup,
-                        Optional.of(
+                        Finding.structureOnly(
                                 "the archived changes after the snapshot do not match the members'"
                                         + " HashKV"));
         var why =

@@ -87,8 +87,10 @@ public final class ClusterLoadTestCommand extends ChangeCommand {
                 failover
                         ? clusters().openManaged(option.required())
                         : clusters().open(option.required())) {
-            if (cluster instanceof ManagedCluster) {
-                givenOptions().refuse("applies only to an adopted cluster", "--quota");
+            switch (cluster) {
+                case ManagedCluster _ ->
+                        givenOptions().refuse("applies only to an adopted cluster", "--quota");
+                case AdoptedCluster _ -> {}
             }
             if (failover) {
                 awaitReady(cluster);
