@@ -132,12 +132,17 @@ class KnownBackupFailuresIT {
     void addingUserTriggersNewSnapshot() throws Exception {
         bench.manager.succeed("backup", "now", "-c", "dev");
         var before = backups();
+        long revision = bench.change("get", "any");
         bench.etcdctl("user", "add", "carla:secret");
 
         await("a snapshot with the new user")
                 .atMost(RestoreFixture.DEADLINE)
                 .pollInterval(Duration.ofMillis(500))
                 .until(() -> backups() > before);
+        assertThat(bench.change("get", "any")).isEqualTo(revision);
+        assertThat(bench.archived().catalog().authChanges())
+                .singleElement()
+                .satisfies(change -> assertThat(change.revision()).isEqualTo(revision));
         bench.manager.succeed(
                 "restore",
                 "run",

@@ -12,6 +12,9 @@ import dev.quorate.backup.archiver.WatchOutcome.SpoolFull;
 import dev.quorate.backup.archiver.WatchOutcome.Stalled;
 import dev.quorate.backup.archiver.WatchOutcome.Stopped;
 import dev.quorate.backup.archiver.WatchOutcome.TooFarBehind;
+import dev.quorate.backup.catalog.AuthChange;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.ArchiverFindings;
 import dev.quorate.backup.history.RecordedState;
 import dev.quorate.backup.log.segment.ActiveSegment;
@@ -22,6 +25,7 @@ import dev.quorate.backup.status.ArchiverStatus.State;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.WatchClient;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -74,6 +78,7 @@ public final class Archiver {
     private final LeaseTtlFetcher leases;
     private final SegmentUploader uploader;
     private final MergedSegmentCleaner cleaner;
+    private final AuthChangeSnapshots users;
     private final CountDownLatch stop = new CountDownLatch(1);
     private final ChangeListener listener;
     private int skips;
@@ -113,6 +118,9 @@ public final class Archiver {
         this.cleaner =
                 new MergedSegmentCleaner(
                         setup.log(), setup.gate(), SpoolState.directory(setup.state()));
+        this.users =
+                new AuthChangeSnapshots(
+                        resolver::takeSnapshot, resolver::users, this::recordAuth, setup.clock());
     }
 
     /// Returns the current status. Thread-safe.
@@ -594,11 +602,26 @@ public final class Archiver {
                 setup.watchClient(),
                 setup.etcd(),
                 setup.sources(),
-                new AuthChangeSnapshots(resolver::takeSnapshot, resolver::users),
+                users,
                 resolver::takePendingSnapshot,
                 setup.settings(),
                 progress,
                 setup.clock());
+    }
+
+    private void recordAuth(Manifest.Auth auth, Optional<AuthChange.Before> before)
+            throws IOException, InterruptedException {
+        LineageId lineage = progress.lineage().orElseThrow();
+        WatchClient.StoreRevision now;
+        try {
+            now = setup.watchClient().revision(followed(), setup.settings().timeout());
+        } catch (EtcdException unanswered) {
+            throw new IOException(unanswered);
+        }
+        setup.requireSameCluster(now.clusterId(), lineage);
+        var change = new AuthChange(lineage, auth, now.revision(), setup.clock().instant(), before);
+        setup.gate().pass();
+        setup.log().record(change, setup.key());
     }
 
     /// Asks for the TTLs of leases until interrupted.
@@ -608,7 +631,7 @@ public final class Archiver {
 
     /// Polls the users and roles once, and takes a snapshot if they have changed.
     void pollUsers() throws EtcdException, IOException, InterruptedException {
-        newSampler().auth(progress.endpoint().orElseThrow());
+        newSampler().pollAuth(progress.endpoint().orElseThrow());
     }
 
     /// Polls the revision and audits the chain once, as two threads of [#run] do regularly.

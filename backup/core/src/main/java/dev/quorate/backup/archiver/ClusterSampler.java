@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -96,7 +97,7 @@ final class ClusterSampler {
                     } catch (IOException | OperatorException failed) {
                         LOG.atDebug().setCause(failed).log("cannot take the pending base snapshot");
                     }
-                    auth(endpoint);
+                    pollAuth(endpoint);
                 });
     }
 
@@ -140,11 +141,13 @@ final class ClusterSampler {
         }
     }
 
-    void auth(Endpoint endpoint) throws EtcdException, IOException, InterruptedException {
+    /// Polls the auth state, and takes a snapshot if it has changed.
+    void pollAuth(Endpoint endpoint) throws EtcdException, IOException, InterruptedException {
+        Instant begun = clock.instant();
         var seen = changes.auth(endpoint, settings.timeout());
         progress.auth(seen);
         try {
-            users.observe(seen);
+            users.observe(seen, begun);
         } finally {
             progress.usersChanged(users.waiting());
         }

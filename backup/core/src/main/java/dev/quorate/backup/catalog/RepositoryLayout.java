@@ -49,6 +49,7 @@ public record RepositoryLayout(String cluster) {
                             "verifications/" + BACKUP + "/(acceptance|[a-z]+-" + TIME + ")\\.json",
                             "verifications/" + LINEAGE + "/drills/" + TIME + "\\.json",
                             "matches/" + LINEAGE + "/" + REVISION + "-[0-9a-z]+\\.json",
+                            "auth/" + LINEAGE + "/" + REVISION + "-" + TIME + "\\.json",
                             "gaps/" + LINEAGE + "/" + REVISION + "-" + REVISION + "\\.json"));
 
     /// Lists the objects in a folder of the repository. A file whose name Quorate never writes,
@@ -226,6 +227,19 @@ public record RepositoryLayout(String cluster) {
         return key(
                 "matches/%s/%020d-%s.json"
                         .formatted(match.lineage(), match.revision(), match.writer()));
+    }
+
+    public String authChanges() {
+        return cluster + "/auth/";
+    }
+
+    public ObjectKey authChange(AuthChange change) {
+        return key(
+                "auth/%s/%020d-%s.json"
+                        .formatted(
+                                change.lineage(),
+                                change.revision(),
+                                BackupId.stamp(change.seenAt())));
     }
 
     public String gaps() {

@@ -1,6 +1,7 @@
 package dev.quorate.backup.copy;
 
 import dev.quorate.backup.catalog.ArchiveMatch;
+import dev.quorate.backup.catalog.AuthChange;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.RecordIndex;
@@ -34,7 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// Copies the segments, gaps and matches of a repository. Segments are compared by name, so a run
+/// Copies the segments of a repository and their records. Segments are compared by name, so a run
 /// reads few footers however long the archive is.
 final class ArchiveCopy {
     private final CopyPass pass;
@@ -100,6 +101,19 @@ final class ArchiveCopy {
                     }
                 });
         pass.each(layout.matches(), object -> match(object.key()));
+        pass.each(layout.authChanges(), object -> authChange(object.key()));
+    }
+
+    private void authChange(ObjectKey key) throws IOException, InterruptedException {
+        if (pass.has(key)) {
+            return;
+        }
+        var document = pass.read(key);
+        var change = document.as(AuthChange.class);
+        CopyPass.requireName(layout.authChange(change).equals(key));
+        if (change.revision() >= targetPruned.getOrDefault(change.lineage(), 0L)) {
+            pass.write(key, document);
+        }
     }
 
     private void match(ObjectKey key) throws IOException, InterruptedException {

@@ -10,6 +10,7 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.TransferListener;
 import dev.quorate.backup.catalog.ArchiveMatch;
+import dev.quorate.backup.catalog.AuthChange;
 import dev.quorate.backup.catalog.DocumentScan;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.RecordIndex;
@@ -146,7 +147,8 @@ public final class ChangeLog {
     public LogCatalog catalog() throws IOException {
         var entries = new ArrayList<Entry>();
         var unusable = new UnusableObjects<>(Unusable::key, Unusable::new);
-        var records = index.read(layout.log(), layout.matches(), layout.gaps());
+        var records =
+                index.read(layout.log(), layout.matches(), layout.authChanges(), layout.gaps());
         try (var listed = listed(layout.log())) {
             ConcurrentReads.forEach(
                     listed,
@@ -167,10 +169,18 @@ public final class ChangeLog {
                     });
         }
         var matches = matches(records, unusable::add);
+        var authChanges = authChanges(records, unusable::add);
         var gaps = gaps(records, unusable::add);
         records.save();
         return new LogCatalog(
-                layout.cluster(), entries, gaps, unusable.list(), matches, false, records.unread());
+                layout.cluster(),
+                entries,
+                gaps,
+                unusable.list(),
+                matches,
+                authChanges,
+                false,
+                records.unread());
     }
 
     private List<ArchiveMatch> matches(RecordIndex.Pass records, Consumer<Unusable> unusable)
@@ -178,6 +188,13 @@ public final class ChangeLog {
         var scan = new DocumentScan(store, records, Optional.of(trusted));
         var type = new DocumentScan.Type<>(ArchiveMatch.class, layout::match);
         return documents(layout.matches(), listed -> scan.readTrusted(listed, type), unusable);
+    }
+
+    private List<AuthChange> authChanges(RecordIndex.Pass records, Consumer<Unusable> unusable)
+            throws IOException {
+        var scan = new DocumentScan(store, records, Optional.of(trusted));
+        var type = new DocumentScan.Type<>(AuthChange.class, layout::authChange);
+        return documents(layout.authChanges(), listed -> scan.readTrusted(listed, type), unusable);
     }
 
     private <T> List<T> documents(
@@ -472,6 +489,14 @@ public final class ChangeLog {
                 PutCondition.IF_ABSENT);
     }
 
+    /// Records a change of users or roles. This is idempotent.
+    public void record(AuthChange change, SigningKey key) throws IOException, InterruptedException {
+        store.put(
+                layout.authChange(change),
+                ObjectSource.of(SignedJson.write(change, key)),
+                PutCondition.IF_ABSENT);
+    }
+
     /// Records a gap. An existing record is replaced only if it is unreadable or untrusted.
     public void record(Gap gap, SigningKey key) throws IOException, InterruptedException {
         var name = SignedJson.write(gap, key);
@@ -503,6 +528,11 @@ public final class ChangeLog {
         for (var match : matches(index.read(), _ -> {})) {
             if (match.lineage().equals(gap.lineage()) && match.revision() < gap.last()) {
                 store.delete(layout.match(match));
+            }
+        }
+        for (var change : authChanges(index.read(), _ -> {})) {
+            if (change.lineage().equals(gap.lineage()) && change.revision() < gap.last()) {
+                store.delete(layout.authChange(change));
             }
         }
         for (var older : gaps()) {

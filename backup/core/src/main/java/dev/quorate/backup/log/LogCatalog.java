@@ -1,6 +1,7 @@
 package dev.quorate.backup.log;
 
 import dev.quorate.backup.catalog.ArchiveMatch;
+import dev.quorate.backup.catalog.AuthChange;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.UnreadObjects;
@@ -34,6 +35,7 @@ import java.util.stream.LongStream;
 /// @param gaps the recorded gaps
 /// @param unusable corrupt, untrusted or misplaced objects; see [UnusableObjects]
 /// @param matches the snapshots that archivers have found equal to their changes
+/// @param authChanges the changes of users or roles that archivers have seen before any snapshot
 /// @param mismatchAllowed whether the operator accepts changes that a snapshot has contradicted
 /// @param unread the objects that the store did not return
 public record LogCatalog(
@@ -42,6 +44,7 @@ public record LogCatalog(
         List<Gap> gaps,
         List<Unusable> unusable,
         List<ArchiveMatch> matches,
+        List<AuthChange> authChanges,
         boolean mismatchAllowed,
         UnreadObjects unread) {
     private static final Comparator<Entry> ORDER =
@@ -58,15 +61,36 @@ public record LogCatalog(
                         .toList();
         unusable = List.copyOf(unusable);
         matches = List.copyOf(matches);
+        authChanges = List.copyOf(authChanges);
+    }
+
+    /// Creates a catalog without changes of users or roles.
+    public LogCatalog(
+            String cluster,
+            List<Entry> segments,
+            List<Gap> gaps,
+            List<Unusable> unusable,
+            List<ArchiveMatch> matches,
+            boolean mismatchAllowed,
+            UnreadObjects unread) {
+        this(cluster, segments, gaps, unusable, matches, List.of(), mismatchAllowed, unread);
     }
 
     public LogCatalog withSegments(Collection<Entry> others) {
         return new LogCatalog(
-                cluster, List.copyOf(others), gaps, unusable, matches, mismatchAllowed, unread);
+                cluster,
+                List.copyOf(others),
+                gaps,
+                unusable,
+                matches,
+                authChanges,
+                mismatchAllowed,
+                unread);
     }
 
     public LogCatalog withMismatchAllowed(boolean allowed) {
-        return new LogCatalog(cluster, segments, gaps, unusable, matches, allowed, unread);
+        return new LogCatalog(
+                cluster, segments, gaps, unusable, matches, authChanges, allowed, unread);
     }
 
     /// Returns the segments of a lineage, sorted by revision.

@@ -123,7 +123,9 @@ class ClusterSamplerTest {
                                 _ -> {
                                     throw new AssertionError("no auth change");
                                 },
-                                () -> AuthState.UNKNOWN),
+                                () -> AuthState.UNKNOWN,
+                                (_, _) -> {},
+                                InstantSource.system()),
                         () -> {},
                         ArchiveSettings.DEFAULT.withPolling(
                                 Duration.ofMillis(1), Duration.ofDays(1)),
@@ -172,7 +174,11 @@ class ClusterSamplerTest {
                         changes,
                         ETCD,
                         List::of,
-                        new AuthChangeSnapshots(bases, () -> new AuthState(true, 7)),
+                        new AuthChangeSnapshots(
+                                bases,
+                                () -> new AuthState(true, 7),
+                                (_, _) -> {},
+                                InstantSource.system()),
                         () -> {},
                         ArchiveSettings.DEFAULT.withPolling(
                                 Duration.ofMillis(1), Duration.ofDays(1)),

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.backup.catalog.ArchiveMatch;
+import dev.quorate.backup.catalog.AuthChange;
 import dev.quorate.backup.catalog.BranchChoice;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.catalog.DrillRecord;
@@ -140,6 +141,13 @@ class SignedDocumentsTest {
                 """
                 {"digest":"00000000000000a1:f000000000000001","format":1,"lineage":"cdf818194e3a8c32-00ff",
                 "revision":47,"writer":"0a0b0c0d"}
+                """),
+        AUTH_CHANGE(
+                AuthChange.class,
+                """
+                {"auth":{"enabled":true,"revision":8},"before":{"at":"2026-01-02T11:59:30Z",
+                "auth":{"enabled":false,"revision":7}},"format":1,"lineage":"cdf818194e3a8c32-00ff",
+                "revision":47,"seenAt":"2026-01-02T12:00:00Z"}
                 """),
         SUCCESSION(
                 Successions.Stored.class,

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.TransferListener;
 import dev.quorate.backup.catalog.ArchiveMatch;
+import dev.quorate.backup.catalog.AuthChange;
 import dev.quorate.backup.catalog.BranchChoice;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.ClusterManifest;
@@ -163,6 +164,9 @@ final class CompleteRepository {
                 new ArchiveMatch(
                         LINEAGE, backup.revision(), "0a0b0c0d", backup.keyspace().digest());
         put("match", LAYOUT.match(match), match);
+        var change =
+                new AuthChange(LINEAGE, backup.auth(), backup.revision(), NOON, Optional.empty());
+        put("authChange", LAYOUT.authChange(change), change);
         var acceptance = Suspicion.Acceptance.of(backup, "jane", NOON);
         put("acceptance", LAYOUT.acceptance(acceptance), acceptance);
         put("drill", LAYOUT.drill(drill(backup)), drill(backup));
