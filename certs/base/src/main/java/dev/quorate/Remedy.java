@@ -211,6 +211,11 @@ public record Remedy(@JsonValue List<RemedyStep> steps) {
         return new Remedy(steps.stream().limit(1).toList());
     }
 
+    /// Replaces an option in all steps, for a command that has another name for it.
+    public Remedy renaming(String option, String other) {
+        return new Remedy(steps.stream().map(step -> step.renaming(option, other)).toList());
+    }
+
     public Remedy without(Predicate<RemedyStep> unwanted) {
         return new Remedy(steps.stream().filter(unwanted.negate()).toList());
     }

@@ -139,6 +139,19 @@ public record RemedyStep(
         return new RemedyStep(kind, command, cluster, all, line, comment, alternative, place);
     }
 
+    /// Leaves the steps of other commands unchanged.
+    RemedyStep renaming(String option, String other) {
+        return switch (kind) {
+            case REPEAT ->
+                    withArguments(
+                            arguments.stream()
+                                    .map(word -> word.equals(option) ? other : word)
+                                    .toList());
+            case CHECK -> withText(text.replace(option, other));
+            case QUORATE, SHELL, RERUN, REPEAT_AS_ROOT -> this;
+        };
+    }
+
     RemedyStep withText(String other) {
         return new RemedyStep(
                 kind, command, cluster, arguments, other, comment, alternative, place);

@@ -10,6 +10,7 @@ import dev.quorate.restore.rebuild.ArchivedLeases;
 import dev.quorate.restore.rebuild.RevisionBump;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.util.Optional;
 
 /// Records the decisions of a restore in the state of the new cluster. An interrupted restore must
@@ -17,6 +18,7 @@ import java.util.Optional;
 ///
 /// @param kind the kind of target
 /// @param requested the target as the user typed it
+/// @param time the time that a [RestoreTarget.Time] had, because a relative one changes
 /// @param served the first revision of the new cluster; 0 without a revision bump
 /// @param origin the source cluster, lineage and revision, as in the cluster record
 /// @param base the backup ID; empty while only the revision is fixed
@@ -31,7 +33,8 @@ public record RestoreCheckpoint(
         long revision,
         long served,
         boolean historyKept,
-        Optional<ArchivedLeases> leases) {
+        Optional<ArchivedLeases> leases,
+        Optional<Instant> time) {
     private static final int FORMAT = 1;
 
     static RestoreCheckpoint of(RestorePlan plan, String origin) {
@@ -46,7 +49,8 @@ public record RestoreCheckpoint(
                 point.revision(),
                 plan.options().bump() instanceof RevisionBump.To(var served) ? served : 0,
                 plan.options().historyKept(),
-                Optional.empty());
+                Optional.empty(),
+                Optional.of(point.target().time()).filter(Instant.MAX::isAfter));
     }
 
     /// Returns a copy with the backup and leases actually used, which may differ from the plan.
@@ -61,7 +65,8 @@ public record RestoreCheckpoint(
                 revision,
                 served,
                 historyKept,
-                Optional.of(found));
+                Optional.of(found),
+                time);
     }
 
     /// Returns a copy that fixes only the revision. Until data is fetched, a rerun may use another
@@ -77,7 +82,8 @@ public record RestoreCheckpoint(
                 revision,
                 0,
                 historyKept,
-                Optional.empty());
+                Optional.empty(),
+                time);
     }
 
     /// Returns whether members may already have data, so that no other data may be installed.
@@ -88,6 +94,14 @@ public record RestoreCheckpoint(
     /// Returns whether the checkpoint is for the same target, as the user typed it.
     public boolean hasTarget(RestoreTarget target) {
         return kind.equals(target.kind()) && requested.equals(target.requested());
+    }
+
+    /// Returns the target with the time that it had when the restore began.
+    public RestoreTarget original(RestoreTarget typedAgain) {
+        if (time.isPresent() && hasTarget(typedAgain)) {
+            return new RestoreTarget.Time(time.get(), requested);
+        }
+        return typedAgain;
     }
 
     /// Returns whether the source is the named cluster.

@@ -45,6 +45,7 @@ public record RestorePlan(RestorePoint point, RebuildOptions options) {
     /// @param hasLeases whether the restored data has, or may have, leases
     public List<PlanNote> notes(boolean hasLeases) {
         var notes = new ArrayList<>(PlanNote.ofAll(point.warnings()));
+        notes.addAll(PlanNote.ofAll(point.users().notes()));
         // Without an identity, the plan's contents or the restore's error ask for one.
         base().encryption()
                 .ifPresent(seal ->

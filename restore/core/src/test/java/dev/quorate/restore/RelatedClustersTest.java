@@ -51,6 +51,7 @@ class RelatedClustersTest {
                         40,
                         served,
                         false,
+                        Optional.empty(),
                         Optional.empty())
                 .write(cluster);
     }

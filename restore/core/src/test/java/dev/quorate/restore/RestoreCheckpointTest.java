@@ -8,6 +8,7 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.plan.RestoredUsers;
 import dev.quorate.restore.plan.TestRepository;
 import dev.quorate.restore.rebuild.ArchivedLeases;
 import dev.quorate.restore.rebuild.RebuildOptions;
@@ -36,6 +37,7 @@ class RestoreCheckpointTest {
                             new RestoreChain(shelf.base(50), revision, List.of()),
                             Optional.empty(),
                             new RestorePoint.DataLoss(revision, Optional.of(0L), false, List.of()),
+                            RestoredUsers.UNCHANGED,
                             List.of(),
                             List.of());
             return new RestorePlan(

@@ -6,6 +6,7 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.plan.RestoredUsers;
 import dev.quorate.restore.plan.TestRepository;
 import dev.quorate.restore.rebuild.RebuildOptions;
 import dev.quorate.restore.rebuild.RevisionBump;
@@ -29,6 +30,7 @@ class RestorePlanTest {
                             new RestoreChain(shelf.base(50), 50, List.of()),
                             Optional.empty(),
                             new RestorePoint.DataLoss(50, Optional.of(0L), false, List.of()),
+                            RestoredUsers.UNCHANGED,
                             List.of(),
                             List.of());
             var plan =

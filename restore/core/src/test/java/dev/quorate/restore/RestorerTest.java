@@ -23,6 +23,7 @@ import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.plan.RestoredUsers;
 import dev.quorate.restore.plan.TestRepository;
 import dev.quorate.restore.rebuild.RebuildOptions;
 import dev.quorate.restore.rebuild.RestoreRepository;
@@ -95,6 +96,7 @@ class RestorerTest {
                         new RestoreChain(base, 50, List.of()),
                         Optional.empty(),
                         new RestorePoint.DataLoss(50, Optional.of(0L), false, List.of()),
+                        RestoredUsers.UNCHANGED,
                         List.of(),
                         List.of());
         return new RestorePlan(

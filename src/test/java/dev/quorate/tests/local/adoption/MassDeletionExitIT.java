@@ -56,8 +56,8 @@ class MassDeletionExitIT {
                     .isEqualTo(prod.live());
             assertThat(text(run("restore plan --to-revision " + revision).expect(0)))
                     .contains("is suspect: the key count dropped", accept);
-            assertThat(text(run("restore plan --latest").expect(0)))
-                    .contains("Newer points exist", "@" + revision, accept);
+            assertThat(text(run("restore plan --latest").expect(6)))
+                    .contains("cannot tell which point is the latest", "@" + revision, accept);
             assertThat(text(run("backup status").expect(3))).contains(accept);
             assertThat(text(run("backup list"))).contains(accept);
             assertThat(text(run("backup prune --dry-run"))).contains(accept);

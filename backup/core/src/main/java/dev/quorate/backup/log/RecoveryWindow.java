@@ -107,7 +107,7 @@ public record RecoveryWindow(
             return revisions.contains(revision);
         }
 
-        private boolean endsLike(Range other) {
+        public boolean endsLike(Range other) {
             return lineage().equals(other.lineage()) && last() == other.last();
         }
     }
@@ -347,7 +347,8 @@ public record RecoveryWindow(
     }
 
     /// Returns the range that ends with the latest restorable point, which needs no suspect backup.
-    /// `--latest` restores that point, unless the window is [#undecided].
+    /// `--latest` restores that point, unless the window is [#undecided], or newer points are
+    /// suspect only for their key count.
     public Optional<Range> latest() {
         if (skipped.isPresent()) {
             return skipped.get().latest();

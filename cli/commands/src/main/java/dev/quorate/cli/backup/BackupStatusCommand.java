@@ -82,7 +82,9 @@ public final class BackupStatusCommand extends RepositoryCommand {
                                 backup.id(),
                                 Text.printable(backup.suspicions().getFirst().message()));
         if (!backup.lostHistory()) {
-            warning += "; --latest skips it, but --to-revision and --to-time can use it";
+            warning +=
+                    "; --latest refuses if it needs this backup, but --to-revision and --to-time"
+                            + " can use it";
         }
         terminal().warning(warning);
         suggestAcceptance(scope, backup);

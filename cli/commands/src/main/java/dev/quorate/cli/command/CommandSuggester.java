@@ -98,6 +98,9 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
             words = wordsWithout(Set.of("--to-time", "--before-delete", "--deleted-before"));
             words.remove("--latest");
         }
+        if (name.equals("--from-revision")) {
+            words = wordsWithout(Set.of("--from-time"));
+        }
         // One reason covers all overrides.
         int reason = added.indexOf("--reason");
         boolean hasReason =
@@ -111,11 +114,6 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
     public boolean offers(List<String> added) {
         OptionSpec found = commandLine.getCommandSpec().findOption(added.getFirst());
         if (found == null) {
-            return false;
-        }
-        // The target that has failed may be the start of a comparison.
-        if (added.getFirst().equals("--to-revision")
-                && commandLine.getParseResult().hasMatchedOption("--from-time")) {
             return false;
         }
         // Each safety check has its own override.

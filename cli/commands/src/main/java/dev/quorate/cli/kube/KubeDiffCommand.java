@@ -45,6 +45,8 @@ public final class KubeDiffCommand extends ObjectCommand {
 
     @Mixin private OutputOptions output;
 
+    private @Nullable RestoreTarget first;
+
     static final class Start {
         @Option(
                 names = "--from-revision",
@@ -83,7 +85,8 @@ public final class KubeDiffCommand extends ObjectCommand {
     public Integer call() throws IOException, InterruptedException {
         var service = service(objects, fields.presenter());
         var later = end();
-        var earlier = start();
+        RestoreTarget earlier = start();
+        first = earlier;
         if (earlier instanceof RestoreTarget.File && later instanceof RestoreTarget.File) {
             givenOptions().refuseBackupOptions();
         }
@@ -133,6 +136,11 @@ public final class KubeDiffCommand extends ObjectCommand {
         return finish(report);
     }
 
+    @Override
+    String revisionOption(RestoreTarget target) {
+        return target.equals(first) ? "--from-revision" : "--to-revision";
+    }
+
     private RestoreTarget start() {
         if (start.revision != null) {
             return TargetOptions.revision("--from-revision", start.revision, spec.commandLine());
@@ -148,7 +156,7 @@ public final class KubeDiffCommand extends ObjectCommand {
 
     private RestoreTarget end() {
         if (end == null) {
-            return new RestoreTarget.Latest();
+            return new RestoreTarget.Newest();
         }
         return end.file != null
                 ? new RestoreTarget.File(end.file)

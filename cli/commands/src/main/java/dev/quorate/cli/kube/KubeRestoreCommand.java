@@ -128,8 +128,7 @@ public final class KubeRestoreCommand extends BaseCommand {
                     wanted.isPresent()
                             ? service.plan(selection, wanted.get(), config, terminal)
                             : service.planUndeletion(selection, config, terminal)) {
-                plan.point().explanation().forEach(terminal::note);
-                plan.point().warnings().forEach(terminal::warning);
+
                 var planned = change.dryRun ? service.validate(plan) : plan.result();
                 printPlan(planned);
                 var mismatch =

@@ -1,10 +1,12 @@
 package dev.quorate.cli.kube;
 
+import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.kube.ObjectPresenter;
 import dev.quorate.app.kube.ObjectReport;
 import dev.quorate.app.kube.ObjectService;
+import dev.quorate.app.restore.KeyRestoreService;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectFilter;
@@ -136,10 +138,10 @@ abstract class ObjectCommand extends BaseCommand {
         return object;
     }
 
-    /// @param options null for the latest point
+    /// @param options null for the newest point
     final RestoreTarget target(@Nullable Target options) {
         if (options == null) {
-            return new RestoreTarget.Latest();
+            return new RestoreTarget.Newest();
         }
         if (options.file != null) {
             givenOptions().refuseBackupOptions();
@@ -179,10 +181,9 @@ abstract class ObjectCommand extends BaseCommand {
     final <T> T withKeys(
             BackupScope scope, RestoreTarget target, String label, Reader<BackupKeys, T> reader)
             throws IOException, InterruptedException {
-        try (var selection =
-                services().keyRestores(scope).select(target, KeyScope.all(), terminal())) {
+        try (var selection = select(scope, target)) {
             var point = selection.point();
-            point.explanation().forEach(terminal()::note);
+
             terminal()
                     .note(
                             "%s revision %d%s"
@@ -197,6 +198,21 @@ abstract class ObjectCommand extends BaseCommand {
                                                     .orElse("")));
             return reader.read(selection.keys());
         }
+    }
+
+    private KeyRestoreService.Selection select(BackupScope scope, RestoreTarget target)
+            throws IOException, InterruptedException {
+        try {
+            return services().keyRestores(scope).select(target, KeyScope.all(), terminal());
+        } catch (OperatorException refused) {
+            throw refused.withRemedy(
+                    refused.remedy().renaming("--to-revision", revisionOption(target)));
+        }
+    }
+
+    /// Returns the option with which a revision takes the place of a target.
+    String revisionOption(RestoreTarget target) {
+        return "--to-revision";
     }
 
     /// Prints the warnings and returns the exit code.

@@ -23,8 +23,8 @@ public final class HistoryOptions {
     @Option(
             names = "--allow-mismatch",
             description =
-                    "Use archived changes that a snapshot has contradicted. Some values may be"
-                            + " wrong.")
+                    "Use archived changes that a snapshot has contradicted, or users and roles of"
+                            + " another time. The result may be wrong.")
     private boolean allowMismatch;
 
     public HistoryChoice choice() {

@@ -108,7 +108,7 @@ public final class DrDrillCommand extends BaseCommand {
         }
         var wanted =
                 target == null
-                        ? new RestoreTarget.Latest()
+                        ? new RestoreTarget.Newest()
                         : target.target(
                                 Optional.empty(), services().clock().instant(), spec.commandLine());
         var terminal = terminal();

@@ -196,8 +196,10 @@ final class InPlaceFlow extends InPlaceOptions {
                                         .map(outage ->
                                                 "; it was unavailable for " + Text.duration(outage))
                                         .orElse("")));
-        result.recovered()
-                .ifPresent(recovered -> lossLines(dataLoss(recovered)).forEach(terminal::note));
+        var losses = new ArrayList<String>();
+        result.usersAndRolesLoss().ifPresent(losses::add);
+        result.recovered().ifPresent(recovered -> losses.addAll(dataLoss(recovered)));
+        lossLines(losses).forEach(terminal::note);
         terminal.note(field("Revision", "bumped to " + result.servedRevision()));
         terminal.note(verification(result));
         terminal.note(field("Time", result.seconds().text(true)));

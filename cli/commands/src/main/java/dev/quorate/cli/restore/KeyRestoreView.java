@@ -22,7 +22,7 @@ record KeyRestoreView(Terminal terminal, Format format) {
     private static final int LEFT_OUT_SHOWN_MAX = 20;
 
     void point(RestorePoint point) {
-        point.explanation().forEach(terminal::note);
+
         terminal.note(
                 "Keys as of revision %d%s"
                         .formatted(

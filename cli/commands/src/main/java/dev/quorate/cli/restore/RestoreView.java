@@ -87,6 +87,7 @@ final class RestoreView {
     static List<String> details(RestoreResult result) {
         var verification = result.verification();
         var lines = new ArrayList<String>();
+        result.usersAndRolesLoss().ifPresent(loss -> lines.add(field(DATA_LOSS, loss)));
         if (verification.served().revision() != verification.revision()) {
             lines.add(field("Revision", "bumped to " + verification.served().revision()));
         }

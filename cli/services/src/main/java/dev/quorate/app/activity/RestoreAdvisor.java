@@ -24,6 +24,7 @@ import dev.quorate.backup.inspect.MassDeletionDetector;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.release.Machine;
+import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
 
 import java.io.IOException;
@@ -325,8 +326,11 @@ final class RestoreAdvisor {
         return switch (service.outline(target)) {
             case RestorePreview.Unreachable unreachable -> {
                 var nearest = unreachable.nearest();
-                nearest.before().ifPresent(point -> addPlanCommand("nearest earlier point", point));
-                nearest.after().ifPresent(point -> addPlanCommand("nearest later point", point));
+                boolean ambiguous = unreachable.reason() == ErrorCode.TIME_AMBIGUOUS;
+                String earlier = ambiguous ? "first candidate" : "nearest earlier point";
+                String later = ambiguous ? "last candidate" : "nearest later point";
+                nearest.before().ifPresent(point -> addPlanCommand(earlier, revision(point)));
+                nearest.after().ifPresent(point -> addPlanCommand(later, revision(point)));
                 yield new RestoreAdvice(
                         Optional.empty(),
                         Optional.of(new Problem(unreachable.problem())),
@@ -336,8 +340,14 @@ final class RestoreAdvisor {
             }
             case RestorePreview.Reachable preview -> {
                 var point = preview.nearest().before().orElseThrow();
+                // Users and roles can change within a revision, so a revision cannot replace a
+                // time.
+                List<String> option =
+                        target instanceof RestoreTarget.Time time
+                                ? List.of("--to-time", Text.exactTime(time.at()))
+                                : revision(point);
                 if (cluster.spec().onServers()) {
-                    addPlanCommand("whole cluster", point);
+                    addPlanCommand("whole cluster", option);
                 } else {
                     int members = cluster.spec().membersForNewCluster();
 
@@ -345,10 +355,14 @@ final class RestoreAdvisor {
                     commands.add(
                             command(
                                     text,
-                                    restore(Subcommand.RESTORE_RUN, point)
+                                    Subcommand.RESTORE_RUN
+                                            .on(scope.name())
+                                            .withAll(option)
                                             .with("--as", service.freeName(), "--local", members)));
                 }
-                notes.addAll(preview.inputs().plan().point().warnings());
+                RestorePoint resolved = preview.inputs().plan().point();
+                notes.addAll(resolved.warnings());
+                notes.addAll(resolved.users().notes());
                 yield new RestoreAdvice(
                         Optional.of(
                                 new RestoreAdvice.Point(
@@ -369,16 +383,15 @@ final class RestoreAdvisor {
         };
     }
 
-    private void addPlanCommand(String target, RestorePreview.Point point) {
+    private void addPlanCommand(String target, List<String> option) {
         commands.add(
                 command(
                         "Plan a restore of the " + target,
-                        restore(Subcommand.RESTORE_PLAN, point)));
+                        Subcommand.RESTORE_PLAN.on(scope.name()).withAll(option)));
     }
 
-    private Remedy restore(Subcommand verb, RestorePreview.Point point) {
-        return verb.on(scope.name())
-                .with("--to-revision", point.lineage() + "@" + point.revision());
+    private static List<String> revision(RestorePreview.Point point) {
+        return List.of("--to-revision", point.lineage() + "@" + point.revision());
     }
 
     private Command command(String description, Remedy remedy) {

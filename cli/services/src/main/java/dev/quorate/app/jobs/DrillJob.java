@@ -15,6 +15,7 @@ import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.drill.DrillService;
 import dev.quorate.app.status.model.DaemonRecipients;
+import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.DrillRecords;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -234,7 +235,7 @@ public final class DrillJob implements Job {
             requireBackup(task.cluster());
 
             var drills = services.apply(scope);
-            var plan = drills.plan(new RestoreTarget.Latest(), ProgressListener.NONE);
+            var plan = drills.plan(new RestoreTarget.Newest(), ProgressListener.NONE);
             task.begin().begin();
             var corruption = new ArrayList<OperatorException>();
             var drill =
@@ -261,7 +262,15 @@ public final class DrillJob implements Job {
                             .record(drill, task.cluster().pki().signer());
                 }
             }
-            return outcome(drill, corruption.stream().findFirst());
+            Outcome outcome = outcome(drill, corruption.stream().findFirst());
+            Backup base = plan.restore().point().chain().base();
+            if (base.suspect()) {
+                return new Outcome(
+                        outcome.succeeded(),
+                        "%s; backup %s is suspect".formatted(outcome.message(), base.id()),
+                        outcome.remedy());
+            }
+            return outcome;
         }
     }
 

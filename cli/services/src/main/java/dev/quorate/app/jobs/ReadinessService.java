@@ -20,6 +20,7 @@ import dev.quorate.app.restore.RestorePreflight.Depth;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.status.FactReader;
+import dev.quorate.backup.catalog.Backup;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.replace.Prerequisite;
@@ -121,7 +122,9 @@ public final class ReadinessService {
                             () ->
                                     checkPoint(
                                             preflight,
-                                            point.isPresent() ? point.get() : latest(cluster),
+                                            point.isPresent()
+                                                    ? point.get()
+                                                    : newest(cluster, progress),
                                             setUp.isEmpty(),
                                             findings)));
         }
@@ -178,11 +181,12 @@ public final class ReadinessService {
                         .isPresent();
     }
 
-    private RestorePlan latest(Cluster cluster) throws IOException, InterruptedException {
+    private RestorePlan newest(Cluster cluster, ProgressListener progress)
+            throws IOException, InterruptedException {
         try (BackupScope scope =
                 repositories.openForReading(cluster.name(), StoreChoice.CONFIGURED)) {
             RestoreService service = restores.apply(scope);
-            RestorePreview preview = service.outline(new RestoreTarget.Latest());
+            RestorePreview preview = service.outline(new RestoreTarget.Newest());
             // The prerequisites do not depend on which history the operator chooses.
             if (preview instanceof RestorePreview.Unreachable refused
                     && refused.reason() == ErrorCode.HISTORY_REPLACED) {
@@ -192,10 +196,18 @@ public final class ReadinessService {
                                 new RestoreTarget.Revision(
                                         earlier.revision(), Optional.of(earlier.lineage())));
             }
-            return switch (preview) {
-                case RestorePreview.Reachable found -> found.inputs().plan();
-                case RestorePreview.Unreachable none -> throw none.error();
-            };
+            RestorePlan plan =
+                    switch (preview) {
+                        case RestorePreview.Reachable found -> found.inputs().plan();
+                        case RestorePreview.Unreachable none -> throw none.error();
+                    };
+            Backup base = plan.point().chain().base();
+            if (base.suspect()) {
+                progress.warning(
+                        "the preflight uses the suspect backup %s: %s"
+                                .formatted(base.id(), base.suspicions().getFirst()));
+            }
+            return plan;
         }
     }
 

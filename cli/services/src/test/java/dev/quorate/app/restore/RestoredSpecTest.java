@@ -29,6 +29,7 @@ import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.plan.RestoredUsers;
 import dev.quorate.restore.rebuild.RebuildOptions;
 import dev.quorate.restore.rebuild.RevisionBump;
 
@@ -188,6 +189,7 @@ class RestoredSpecTest {
                         new RestoreChain(base, 100, List.of()),
                         Optional.empty(),
                         new RestorePoint.DataLoss(100, Optional.of(0L), false, List.of()),
+                        RestoredUsers.UNCHANGED,
                         List.of(),
                         List.of());
         return new RestorePlan(

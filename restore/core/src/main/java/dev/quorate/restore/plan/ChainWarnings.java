@@ -10,7 +10,6 @@ import dev.quorate.backup.log.RecoveryWindow.Range;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /// Lists the warnings about a restore chain that the operator should read before restoring.
 final class ChainWarnings {
@@ -33,15 +32,15 @@ final class ChainWarnings {
         }
         unconfirmed(catalog, chain, warnings);
         replaced(catalog, chain, warnings);
-        auth(catalog, chain, warnings);
+
         rolledBack(catalog, chain, warnings);
         incompleteCopy(catalog, chain, warnings);
-        if (catalog.pendingSegments() > 0) {
+        if (catalog.unstored().segments() > 0) {
             warnings.add(
                     "%s not been uploaded from the daemon's machine and will not be restored. The daemon uploads them while it runs."
                             .formatted(
                                     Text.count(
-                                            catalog.pendingSegments(),
+                                            catalog.unstored().segments(),
                                             "archive segment has",
                                             "archive segments have")));
         }
@@ -68,12 +67,11 @@ final class ChainWarnings {
             warnings.add("Backup %s is suspect: %s.".formatted(base.id(), suspicion.message()));
         }
         if (base.awaitsAcceptance()) {
-            warnings.add(howToAccept(base));
+            warnings.add("To accept that backup, run: " + base.acceptLoss().text());
         }
     }
 
-    /// Warns if the point of `--latest` is not the newest, because later ones need a suspect
-    /// backup.
+    /// Warns if the point of `--latest` is not the newest, because other data has replaced it.
     private static void newerPoints(
             RestorableCatalog catalog, RestoreChain chain, List<String> warnings) {
         if (catalog.newestRange()
@@ -83,31 +81,15 @@ final class ChainWarnings {
                 .isEmpty()) {
             return;
         }
-        Range newest = catalog.window().newest().getFirst();
-        Optional<Backup> base =
-                catalog.chain(newest.lineage(), newest.last()).map(RestoreChain::base);
         if (catalog.window().undecided()) {
             warnings.add(
                     "This is the last point before the cluster was restored or re-created outside"
                             + " Quorate. The later backups are of the data that has replaced it.");
-        } else if (base.isPresent() && base.get().lostHistory()) {
+        } else if (catalog.isLost(catalog.lineages().getFirst())) {
             warnings.add(
                     "This is the last point before the cluster lost its data. --latest skips the"
                             + " later backups, which are of the data that has replaced it.");
-        } else if (base.isPresent() && base.get().suspect()) {
-            warnings.add(
-                    "Newer points exist, but --latest skips their backup %s: %s. To restore the newest, use --to-revision %s@%d."
-                            .formatted(
-                                    base.get().id(),
-                                    base.get().suspicions().getFirst().message(),
-                                    newest.lineage(),
-                                    newest.last()));
-            warnings.add(howToAccept(base.get()));
         }
-    }
-
-    private static String howToAccept(Backup suspect) {
-        return "To accept that backup, run: " + suspect.acceptLoss().text();
     }
 
     private static void unconfirmed(
@@ -203,52 +185,5 @@ final class ChainWarnings {
                                 "The archive reached revision %d in %s; this backup store ends at revision %d."
                                         .formatted(
                                                 other.archived().revision(), other.store(), here)));
-    }
-
-    /// Warns about users and roles, which come from the snapshot because a watch does not report
-    /// them.
-    private static void auth(RestorableCatalog catalog, RestoreChain chain, List<String> warnings) {
-        var auth = chain.base().manifest().auth();
-        if (auth.enabled()) {
-            warnings.add(
-                    "Authentication is enabled. Users and passwords are restored from the"
-                            + " snapshot.");
-        }
-        var last = chain.segments().isEmpty() ? null : chain.segments().getLast().segment().auth();
-        // The archiver notices a change only seconds later, so the next snapshot is evidence too.
-        var next =
-                catalog.bases(chain.lineage()).stream()
-                        .map(Backup::manifest)
-                        .filter(later -> later.revision() >= chain.revision())
-                        .filter(later -> later.takenAt().isAfter(chain.base().manifest().takenAt()))
-                        .map(Manifest::auth)
-                        .findFirst()
-                        .orElse(auth);
-        if (!auth.enabled()
-                && (next.enabled() || (last != null && last.revision() >= 0 && last.enabled()))) {
-            warnings.add(
-                    "Authentication is off in the restored data, because it was enabled after the"
-                            + " snapshot. Enable it again before clients connect.");
-        }
-        if (last != null && last.revision() < 0) {
-            warnings.add(
-                    "Users, roles and the authentication setting are restored from the snapshot. It"
-                            + " is unknown whether they changed later.");
-        } else if (last != null && last.revision() != auth.revision()) {
-            warnings.add(
-                    "Users or roles changed between the snapshot and %s. Those changes are not restored."
-                            .formatted(
-                                    Text.exactTime(
-                                            chain.segments().getLast().segment().notAfter())));
-        } else if (chain.truncates() && auth.enabled()) {
-            warnings.add(
-                    "Users and roles may have changed between the restored revision and the"
-                            + " snapshot.");
-        } else if (next.revision() != auth.revision()
-                && chain.revision() > chain.base().manifest().revision()) {
-            warnings.add(
-                    "Users or roles changed between this snapshot and the next one. They are"
-                            + " restored from this snapshot.");
-        }
     }
 }

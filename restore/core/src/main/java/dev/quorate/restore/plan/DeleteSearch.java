@@ -36,7 +36,9 @@ record DeleteSearch(
     sealed interface Answer {}
 
     /// @param time the time of the deletion; empty if it was found only in a snapshot
-    record Deletion(LineageId lineage, long revision, Optional<RevisionTime> time)
+    /// @param recreated whether the key existed again afterward
+    record Deletion(
+            LineageId lineage, long revision, Optional<RevisionTime> time, boolean recreated)
             implements Answer {}
 
     /// The last deletion cannot be determined.
@@ -114,6 +116,9 @@ record DeleteSearch(
         /// A cache, because one large snapshot may cover several parts.
         private final Map<BackupId, List<Generation>> generationsBySnapshot = new HashMap<>();
 
+        /// The highest revision at which the search has seen the key exist.
+        private long lastSeen;
+
         LineageSearch(Timeline.LineageHistory history, byte[] key, Instant until) {
             this.history = history;
             this.lineage = history.lineage();
@@ -150,13 +155,17 @@ record DeleteSearch(
                             .sorted(Comparator.comparingLong(Entry::last).reversed())
                             .toList();
             for (var segment : newestFirst) {
-                var found = log.lastDeletion(segment, new EncodedKey(key), until);
+                LogSearch.KeyChanges changes = log.changesOf(new EncodedKey(key), segment, until);
+                lastSeen = Math.max(lastSeen, changes.lastPut());
+                Optional<RevisionTime> found = changes.lastDeletion();
                 if (found.isPresent()) {
                     RevisionTime time = found.get();
                     if (time.notAfter().isAfter(until)) {
                         return Optional.of(uncertainTime(time));
                     }
-                    return Optional.of(new Deletion(lineage, time.revision(), found));
+                    return Optional.of(
+                            new Deletion(
+                                    lineage, time.revision(), found, lastSeen > time.revision()));
                 }
             }
             return Optional.empty();
@@ -177,6 +186,7 @@ record DeleteSearch(
         private Optional<Answer> searchGenerations(
                 TimelinePart part, List<Generation> generations) {
             for (var generation : generations.reversed()) {
+                lastSeen = Math.max(lastSeen, generation.created());
                 long revision = generation.deleted().orElse(0);
                 if (revision < part.first() || revision > part.last()) {
                     continue;
@@ -188,7 +198,8 @@ record DeleteSearch(
                 if (time.notAfter().isAfter(until)) {
                     return Optional.of(uncertainTime(time));
                 }
-                return Optional.of(new Deletion(lineage, revision, Optional.empty()));
+                return Optional.of(
+                        new Deletion(lineage, revision, Optional.empty(), lastSeen > revision));
             }
             return Optional.empty();
         }

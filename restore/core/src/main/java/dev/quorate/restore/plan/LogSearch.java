@@ -74,30 +74,44 @@ public record LogSearch(Reading reading) {
         }
     }
 
-    /// Returns the last deletion of a key in a segment that may have happened by the given time.
-    Optional<RevisionTime> lastDeletion(Entry segment, EncodedKey key, Instant time)
-            throws IOException {
-        var found = Optional.<RevisionTime>empty();
+    /// The changes of one key in a segment that may have happened by some time.
+    ///
+    /// @param lastPut the revision of the last put, or 0
+    record KeyChanges(Optional<RevisionTime> lastDeletion, long lastPut) {}
+
+    KeyChanges changesOf(EncodedKey key, Entry segment, Instant time) throws IOException {
+        var lastDeletion = Optional.<RevisionTime>empty();
+        long lastPut = 0;
         try (var cursor = reading.after(segment.lineage(), segment.first() - 1)) {
             while (cursor.revision() < segment.last() && cursor.nextRevision()) {
                 boolean deleted = false;
+                boolean put = false;
                 while (cursor.nextEvent()) {
-                    deleted |= cursor.deletion() && key.isKeyOf(cursor.keyValue());
+                    if (key.isKeyOf(cursor.keyValue())) {
+                        deleted |= cursor.deletion();
+                        put |= !cursor.deletion();
+                    }
                 }
-                if (deleted && !cursor.notBefore().isAfter(time)) {
-                    found =
+                if (cursor.notBefore().isAfter(time)) {
+                    continue;
+                }
+                if (deleted) {
+                    lastDeletion =
                             Optional.of(
                                     new RevisionTime(
                                             cursor.revision(),
                                             cursor.notBefore(),
                                             cursor.notAfter()));
                 }
+                if (put) {
+                    lastPut = cursor.revision();
+                }
             }
             if (cursor.revision() < segment.last()) {
                 throw unreadable(segment, cursor);
             }
         }
-        return found;
+        return new KeyChanges(lastDeletion, lastPut);
     }
 
     /// Counts the events in a segment after a revision; empty if the segment is corrupt or cannot

@@ -20,6 +20,12 @@ public sealed interface Resolution {
                     .with("--allow-mismatch")
                     .comment("accepts that some values may be wrong");
 
+    /// The remedy that accepts users and roles from another time.
+    Remedy ALLOW_OTHER_USERS =
+            Remedy.repeat()
+                    .with("--allow-mismatch")
+                    .comment("accepts the users and roles of another time; check them afterward");
+
     record Chosen(RestorePoint point) implements Resolution {}
 
     /// The target cannot be restored.
@@ -48,7 +54,10 @@ public sealed interface Resolution {
                 return unread.error("the readable objects do not reach the target")
                         .withRemedy(unread.remedy().then(remedy()));
             }
-            int waiting = catalog.pendingSegments();
+            int waiting =
+                    CAUSED_BY_ABSENCE.contains(code) || code == ErrorCode.NO_SUCH_DELETE
+                            ? catalog.unstored().segments()
+                            : 0;
             return code.error(
                             waiting == 0
                                     ? problem
@@ -71,7 +80,7 @@ public sealed interface Resolution {
         }
 
         private Remedy remedy() {
-            if (code == ErrorCode.HISTORY_REPLACED) {
+            if (code == ErrorCode.HISTORY_REPLACED || code == ErrorCode.LATEST_SUSPECT) {
                 return choices();
             }
             var several = catalog.lineages().size() > 1;
@@ -79,21 +88,22 @@ public sealed interface Resolution {
             before.ifPresent(point -> nearest.add(point.asOption(several)));
             after.ifPresent(point -> nearest.add(point.asOption(several)));
             if (code == ErrorCode.TIME_AMBIGUOUS) {
-                return Remedy.check("for the earliest candidate, use " + nearest.getFirst())
-                        .then(
-                                Remedy.check(
-                                        "for the latest, which may have changes from after that"
-                                                + " time, use "
-                                                + nearest.getLast()))
-                        .then(
-                                Subcommand.BACKUP_LOG
-                                        .on(catalog.backups().cluster())
+                return candidates(before.orElseThrow(), after.orElseThrow(), several);
+            }
+            if (code == ErrorCode.USERS_UNKNOWN) {
+                return Remedy.check("to restore only keys, use quorate restore keys")
+                        .or(ALLOW_OTHER_USERS);
+            }
+            if (code == ErrorCode.DELETION_NOT_ARCHIVED) {
+                return Subcommand.BACKUP_NOW
+                        .on(catalog.backups().cluster())
+                        .comment("stores the later changes; then run the same command again")
+                        .or(
+                                Remedy.repeat()
                                         .with(
-                                                "--from-revision",
-                                                before.orElseThrow().revision(),
                                                 "--to-revision",
-                                                after.orElseThrow().revision())
-                                        .comment("shows the changes and their recorded times"));
+                                                before.orElseThrow().asTarget(several))
+                                        .comment("for the last deletion that the backups have"));
             }
             if (code == ErrorCode.NO_SUCH_DELETE) {
                 return Subcommand.BACKUP_LOG
@@ -121,9 +131,36 @@ public sealed interface Resolution {
                             .comment("run this for the last point before the target"));
         }
 
+        private Remedy candidates(NearestPoint first, NearestPoint last, boolean several) {
+            return Subcommand.BACKUP_LOG
+                    .on(catalog.backups().cluster())
+                    .with("--from-revision", first.revision(), "--to-revision", last.revision())
+                    .comment("shows the changes in question")
+                    .then(
+                            Remedy.repeat()
+                                    .with("--to-revision", first.asTarget(several))
+                                    .comment(
+                                            "the first candidate, which may lack changes from"
+                                                    + " before that time"))
+                    .or(
+                            Remedy.repeat()
+                                    .with("--to-revision", last.asTarget(several))
+                                    .comment(
+                                            "the last candidate, which may have changes from after"
+                                                    + " it"));
+        }
+
         /// Returns a command for each history, and the one that ends the refusal without a restore.
         private Remedy choices() {
             Remedy choices = choice(catalog.newestRange().orElseThrow(), "for the earlier data");
+            Optional<RestoreChain> fewerKeys = catalog.afterKeyLoss();
+            if (fewerKeys.isPresent()) {
+                Range newest = catalog.lastRange(fewerKeys.get().lineage());
+                choices = choices.or(choice(newest, "for the data with fewer keys"));
+            }
+            if (code == ErrorCode.LATEST_SUSPECT) {
+                return choices.or(fewerKeys.orElseThrow().base().acceptLoss());
+            }
             for (Range later : catalog.undecided()) {
                 choices = choices.or(choice(later, "for the data that has replaced it"));
             }

@@ -29,27 +29,34 @@ import java.util.stream.Stream;
 /// @param log empty if no key is trusted
 /// @param trusted the trusted signing key, if any
 /// @param highest the newest backup and revision that this manager has uploaded
-/// @param pendingSegments the number of local segments that are not uploaded yet
 public record RestorableCatalog(
         Catalog backups,
         LogCatalog log,
         Optional<VerifyingKey> trusted,
         HighWatermark highest,
-        int pendingSegments) {
+        UnstoredChanges unstored) {
     /// Creates a catalog without any local knowledge of the backup store.
     public RestorableCatalog(Catalog backups, LogCatalog log, Optional<VerifyingKey> trusted) {
-        this(backups, log, trusted, HighWatermark.NONE, 0);
+        this(backups, log, trusted, HighWatermark.NONE, UnstoredChanges.NONE);
     }
 
     /// Returns a copy with another archive catalog.
     public RestorableCatalog withLog(LogCatalog other) {
-        return new RestorableCatalog(backups, other, trusted, highest, pendingSegments);
+        return new RestorableCatalog(backups, other, trusted, highest, unstored);
     }
 
     /// Returns a copy without the given backup.
     public RestorableCatalog without(Backup backup) {
-        return new RestorableCatalog(
-                backups.without(backup), log, trusted, highest, pendingSegments);
+        return new RestorableCatalog(backups.without(backup), log, trusted, highest, unstored);
+    }
+
+    /// Returns a copy with only the backups that have the users and roles of the given one.
+    public RestorableCatalog withUsersOf(Backup base) {
+        List<Backup> same =
+                backups.backups().stream()
+                        .filter(other -> other.manifest().auth().equals(base.manifest().auth()))
+                        .toList();
+        return new RestorableCatalog(backups.keeping(same), log, trusted, highest, unstored);
     }
 
     /// Returns the objects that this catalog lacks because the store did not return them.
@@ -111,12 +118,12 @@ public record RestorableCatalog(
     /// Leaves out the lineages of a cluster that has lost its history, unless there are no others;
     /// see [Catalog#isLost]. Only a target that names such a lineage or its backup restores it.
     List<LineageId> withoutLost(List<LineageId> lineages) {
-        List<LineageId> real =
-                lineages.stream()
-                        .filter(lineage ->
-                                trusted.filter(key -> backups.isLost(lineage, key)).isEmpty())
-                        .toList();
+        List<LineageId> real = lineages.stream().filter(lineage -> !isLost(lineage)).toList();
         return real.isEmpty() ? lineages : real;
+    }
+
+    boolean isLost(LineageId lineage) {
+        return trusted.filter(key -> backups.isLost(lineage, key)).isPresent();
     }
 
     /// Returns the restorable lineages, most recent first.
@@ -199,6 +206,25 @@ public record RestorableCatalog(
         return window().latest();
     }
 
+    /// Returns the chain to the newest point if that is after [#newestRange], and its snapshot is
+    /// suspect only for its key count.
+    Optional<RestoreChain> afterKeyLoss() {
+        return withoutLost(lineages()).stream()
+                .findFirst()
+                .map(this::lastRange)
+                .filter(range -> newestRange().filter(range::endsLike).isEmpty())
+                .flatMap(range -> chain(range.lineage(), range.last()))
+                .filter(chain -> chain.base().suspect() && !chain.base().lostHistory());
+    }
+
+    /// @param lineage one of the [#lineages]
+    Range lastRange(LineageId lineage) {
+        return window().newest().stream()
+                .filter(range -> range.lineage().equals(lineage))
+                .findFirst()
+                .orElseThrow();
+    }
+
     /// Returns the last range of each lineage that has replaced [#newestRange], possibly on
     /// purpose, most recent first; see [Catalog#undecided].
     List<Range> undecided() {
@@ -213,42 +239,62 @@ public record RestorableCatalog(
         return newestRange().flatMap(range -> chain(range.lineage(), range.last()));
     }
 
-    /// Returns the best chain to a revision. It prefers the snapshot with the latest users and
-    /// roles, which are not archived, then the highest verification level, then the nearest
-    /// revision. If no earlier snapshot reaches the revision, it truncates a later one that still
-    /// has the history. A snapshot with a suspect key count is the last resort.
-
+    /// Returns the best chain to the last moment of a revision.
     public Optional<RestoreChain> chain(LineageId lineage, long revision) {
+        return chain(lineage, revision, Instant.MAX);
+    }
+
+    /// Returns the best chain to a revision as it was at a time. Users and roles can change within
+    /// a revision, and only snapshots have them.
+    ///
+    /// It prefers a snapshot that was taken by then: the one with the latest users and roles, then
+    /// one that is not suspect, then the highest verification level, then the nearest revision.
+    /// Otherwise, it takes the later snapshot with the earliest users and roles, and truncates it.
+    Optional<RestoreChain> chain(LineageId lineage, long revision, Instant time) {
         if (log.mismatchAllowed()) {
             return withLog(log.withMismatchAllowed(false))
-                    .bestChain(lineage, revision)
-                    .or(() -> bestChain(lineage, revision));
+                    .bestChain(lineage, revision, time)
+                    .or(() -> bestChain(lineage, revision, time));
         }
-        return bestChain(lineage, revision);
+        return bestChain(lineage, revision, time);
     }
 
-    private Optional<RestoreChain> bestChain(LineageId lineage, long revision) {
-        return bestChain(usable(lineage), revision).or(() -> bestChain(bases(lineage), revision));
-    }
-
-    private Optional<RestoreChain> bestChain(List<Backup> bases, long revision) {
-        return bases.stream()
-                .filter(base -> base.manifest().revision() <= revision)
-                .flatMap(base -> from(base, revision).stream())
+    private Optional<RestoreChain> bestChain(LineageId lineage, long revision, Instant time) {
+        List<RestoreChain> chains =
+                bases(lineage).stream().flatMap(base -> anyChain(base, revision).stream()).toList();
+        if (chains.stream().anyMatch(chain -> !chain.base().lostHistory())) {
+            chains = chains.stream().filter(chain -> !chain.base().lostHistory()).toList();
+        }
+        Comparator<Backup> users =
+                Comparator.comparing(base -> base.manifest().auth(), UserEvidence.ORDER);
+        Comparator<Backup> quality =
+                Comparator.comparing((Backup base) -> !base.suspect())
+                        .thenComparing(RestorableCatalog::rank)
+                        .thenComparingLong(base -> -Math.abs(base.manifest().revision() - revision))
+                        .thenComparing(Backup::id);
+        Optional<RestoreChain> earlier =
+                chains.stream()
+                        .filter(chain -> !chain.startsAfter(time))
+                        .max(
+                                Comparator.comparing(
+                                        RestoreChain::base, users.thenComparing(quality)));
+        if (earlier.isPresent()) {
+            return earlier;
+        }
+        return chains.stream()
                 .max(
-                        Comparator.comparingLong((RestoreChain chain) ->
-                                        chain.base().manifest().auth().revision())
-                                .thenComparing(chain -> rank(chain.base()))
-                                .thenComparingLong(chain -> chain.base().manifest().revision())
-                                .thenComparing(chain -> chain.base().id()))
-                .or(() ->
-                        bases.stream()
-                                .filter(base -> hasInHistory(base, revision))
-                                .max(
-                                        Comparator.comparing(RestorableCatalog::rank)
-                                                .thenComparingLong(
-                                                        base -> -base.manifest().revision()))
-                                .map(base -> new RestoreChain(base, revision, List.of())));
+                        Comparator.comparing(
+                                RestoreChain::base, users.reversed().thenComparing(quality)));
+    }
+
+    private Optional<RestoreChain> anyChain(Backup base, long revision) {
+        if (base.manifest().revision() <= revision) {
+            return from(base, revision);
+        }
+        if (hasInHistory(base, revision)) {
+            return Optional.of(new RestoreChain(base, revision, List.of()));
+        }
+        return Optional.empty();
     }
 
     /// Ranks `restored` as `hashkv`. A drill says no more about the contents, and ranking it higher

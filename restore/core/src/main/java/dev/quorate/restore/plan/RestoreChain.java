@@ -1,10 +1,12 @@
 package dev.quorate.restore.plan;
 
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.RecordedState;
 import dev.quorate.backup.log.LogCatalog.Entry;
 
+import java.time.Instant;
 import java.util.List;
 
 /// A snapshot and the archive segments that lead from it to a revision. For a revision before the
@@ -23,6 +25,13 @@ public record RestoreChain(Backup base, long revision, List<Entry> segments) {
     /// Returns whether the changes after the revision are removed from the snapshot.
     public boolean truncates() {
         return revision < base.manifest().revision();
+    }
+
+    /// Returns whether the snapshot was taken after the revision, or after a time within it. Its
+    /// users and roles may then be newer.
+    boolean startsAfter(Instant time) {
+        Manifest snapshot = base.manifest();
+        return truncates() || (snapshot.revision() == revision && snapshot.takenAt().isAfter(time));
     }
 
     /// Returns the state at the end of the last object, which may be after the revision.

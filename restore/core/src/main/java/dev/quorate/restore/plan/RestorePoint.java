@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 ///
 /// @param time the time of the revision; empty if no segment records it
 /// @param lost the changes after the revision
+/// @param users matter only to a restore of the whole cluster
 /// @param explanation sentences that say how the target was resolved
 /// @param warnings sentences to show as warnings
 public record RestorePoint(
@@ -17,6 +18,7 @@ public record RestorePoint(
         RestoreChain chain,
         Optional<RevisionTime> time,
         DataLoss lost,
+        RestoredUsers users,
         List<String> explanation,
         List<String> warnings) {
     public RestorePoint {
@@ -39,6 +41,7 @@ public record RestorePoint(
                 chain,
                 time,
                 lost,
+                users,
                 Stream.concat(Stream.of(sentence), explanation.stream()).toList(),
                 warnings);
     }

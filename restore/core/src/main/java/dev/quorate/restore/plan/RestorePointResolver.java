@@ -20,6 +20,7 @@ import dev.quorate.restore.plan.TimeSearch.Found;
 import dev.quorate.restore.plan.TimeSearch.Outside;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -36,6 +37,8 @@ public record RestorePointResolver(
         LogSearch log,
         SnapshotHistorySearch bases,
         Optional<LiveRevision> live) {
+    private static final Duration USUAL_LAG_MAX = Duration.ofMinutes(1);
+
     /// A resolved revision that may still turn out to have no chain.
     private record Resolved(
             LineageId lineage,
@@ -48,7 +51,9 @@ public record RestorePointResolver(
     ///   corrupt
     public Resolution resolve(RestoreTarget target) throws IOException, InterruptedException {
         var filter = new BackupFilter(catalog);
-        if (target instanceof RestoreTarget.Revision || target instanceof RestoreTarget.Time) {
+        if (target instanceof RestoreTarget.Revision
+                || target instanceof RestoreTarget.Time
+                || (target instanceof RestoreTarget.Newest && catalog.afterKeyLoss().isPresent())) {
             filter.requireAnyBase();
         } else if (!(target instanceof RestoreTarget.Snapshot
                 || target instanceof RestoreTarget.File)) {
@@ -57,11 +62,29 @@ public record RestorePointResolver(
         return switch (target) {
             case RestoreTarget.Snapshot(var id) -> whole(target, filter.named(id));
             case RestoreTarget.File _ -> whole(target, filter.only());
-            case RestoreTarget.Latest _ -> latest(target);
+            case RestoreTarget.Latest _, RestoreTarget.Newest _ -> latest(target);
             case RestoreTarget.Revision revision -> revision(revision);
             case RestoreTarget.Time time -> time(time);
             case RestoreTarget.BeforeDelete deleted -> beforeDelete(deleted);
         };
+    }
+
+    /// Refuses a point whose users and roles may be from after the target. Only a restore of the
+    /// whole cluster needs this check.
+    public Resolution requireUsers(Resolution resolution) {
+        if (!(resolution instanceof Chosen(var point))
+                || !point.users().newer()
+                || catalog.log().mismatchAllowed()) {
+            return resolution;
+        }
+        return new Unreachable(
+                Failure.TARGET_UNREACHABLE,
+                ErrorCode.USERS_UNKNOWN,
+                "cannot restore the whole cluster at revision %d, because its %s"
+                        .formatted(point.revision(), point.users().loss().orElseThrow()),
+                catalog,
+                Optional.empty(),
+                Optional.empty());
     }
 
     /// Resolves the backup and revision that an interrupted restore used.
@@ -102,12 +125,13 @@ public record RestorePointResolver(
     }
 
     /// Returns the same point with another chain.
-    public RestorePoint withChain(RestorePoint point, RestoreChain chain) {
+    public RestorePoint withChain(RestorePoint point, RestoreChain chain) throws IOException {
         return new RestorePoint(
                 point.target(),
                 chain,
                 point.time(),
                 point.lost(),
+                new UserEvidence(catalog, log, point.target(), chain).compare(),
                 point.explanation(),
                 ChainWarnings.of(catalog, chain));
     }
@@ -122,23 +146,36 @@ public record RestorePointResolver(
     /// Refuses if newer data is missing, so that deleting objects cannot make an older point pass
     /// as the latest.
     private Resolution latest(RestoreTarget target) throws IOException {
-        var newest = catalog.newestRange().orElseThrow();
         if (catalog.window().undecided()) {
-            return new Unreachable(
-                    Failure.REFUSED,
-                    ErrorCode.HISTORY_REPLACED,
-                    "cannot tell which point is the latest: the cluster was restored or re-created outside Quorate, and its later backups do not continue revision %d"
-                            .formatted(newest.last()),
-                    catalog,
-                    Optional.of(NearestPoint.endOf(newest)),
-                    catalog.undecided().stream().findFirst().map(NearestPoint::endOf));
+            return historyReplaced();
         }
+        Optional<RestoreChain> fewerKeys = catalog.afterKeyLoss();
+        if (fewerKeys.isPresent() && target instanceof RestoreTarget.Latest) {
+            return suspectKeyCount(fewerKeys.get());
+        }
+        Range newest =
+                fewerKeys
+                        .map(chain -> catalog.lastRange(chain.lineage()))
+                        .or(catalog::newestRange)
+                        .orElseThrow();
         long archived = catalog.log().lastRevision(newest.lineage());
         if (archived > newest.last()
                 && mismatchAt(Wanted.of(newest.lineage(), archived)).isPresent()) {
             return unreachable(Wanted.of(newest.lineage(), archived), "revision " + archived);
         }
         var later = new UnreachableRevisions(catalog, newest).describe();
+        if (later.isEmpty()
+                && target instanceof RestoreTarget.Latest
+                && catalog.unstored().segments() > 0) {
+            return new Unreachable(
+                    Failure.MISMATCH,
+                    ErrorCode.LATEST_NOT_RESTORABLE,
+                    "cannot restore the latest point: the backup store ends at revision %d"
+                            .formatted(newest.last()),
+                    catalog,
+                    Optional.of(NearestPoint.endOf(newest)),
+                    Optional.empty());
+        }
         if (later.isEmpty()) {
             return take(
                     target,
@@ -159,6 +196,33 @@ public record RestorePointResolver(
                 catalog,
                 Optional.of(NearestPoint.endOf(newest)),
                 Optional.empty());
+    }
+
+    private Unreachable historyReplaced() {
+        Range earlier = catalog.newestRange().orElseThrow();
+        return new Unreachable(
+                Failure.REFUSED,
+                ErrorCode.HISTORY_REPLACED,
+                "cannot tell which point is the latest: the cluster was restored or re-created outside Quorate, and its later backups do not continue revision %d"
+                        .formatted(earlier.last()),
+                catalog,
+                Optional.of(NearestPoint.endOf(earlier)),
+                catalog.undecided().stream().findFirst().map(NearestPoint::endOf));
+    }
+
+    /// Only the operator knows whether the keys were deleted on purpose.
+    private Unreachable suspectKeyCount(RestoreChain newest) {
+        return new Unreachable(
+                Failure.REFUSED,
+                ErrorCode.LATEST_SUSPECT,
+                "cannot tell which point is the latest: revision %d needs the suspect backup %s, in which %s"
+                        .formatted(
+                                newest.revision(),
+                                newest.base().id(),
+                                newest.base().suspicions().getFirst().message()),
+                catalog,
+                catalog.newestRange().map(NearestPoint::endOf),
+                Optional.of(NearestPoint.endOf(catalog.lastRange(newest.lineage()))));
     }
 
     private Resolution whole(RestoreTarget target, Backup backup) throws IOException {
@@ -219,8 +283,8 @@ public record RestorePointResolver(
         return new Unreachable(
                 Failure.TARGET_UNREACHABLE,
                 ErrorCode.TIME_AMBIGUOUS,
-                "cannot tell which revision the cluster had at %s: the daemon's clock has jumped, so the time may mean any revision from %d to %d"
-                        .formatted(Text.exactTime(time), first, last),
+                "cannot tell which revision the cluster had at %s: %s, so the time may mean any revision from %d to %d"
+                        .formatted(Text.exactTime(time), answer.cause(), first, last),
                 catalog,
                 Optional.of(
                         new NearestPoint(answer.candidates().lineage(), first, Optional.empty())),
@@ -229,6 +293,9 @@ public record RestorePointResolver(
     }
 
     private Resolution found(RestoreTarget.Time target, Found found) throws IOException {
+        if (found.isVague()) {
+            return ambiguous(target.at(), found.asAmbiguous());
+        }
         return take(
                 target,
                 new Resolved(
@@ -265,7 +332,7 @@ public record RestorePointResolver(
         var until = limit.map(time -> " before " + Text.exactTime(time)).orElse("");
         if (found.isEmpty()) {
             String unsearched =
-                    outrunRange(target).isPresent()
+                    isOutrun(target)
                             ? "; the running cluster's later changes were not searched"
                             : "";
             return new Unreachable(
@@ -287,6 +354,24 @@ public record RestorePointResolver(
                             catalog,
                             before,
                             after);
+            case Deletion deletion when mayBeDeletedAgain(target, deletion) ->
+                    new Unreachable(
+                            Failure.TARGET_UNREACHABLE,
+                            ErrorCode.DELETION_NOT_ARCHIVED,
+                            "cannot determine the last deletion of key '%s'%s: it was deleted at revision %d, but may have been deleted again in revisions %d to %d, which are in no backup"
+                                    .formatted(
+                                            KeyText.of(target.key()),
+                                            until,
+                                            deletion.revision(),
+                                            lastSearched().last() + 1,
+                                            live.orElseThrow().revision()),
+                            catalog,
+                            Optional.of(
+                                    new NearestPoint(
+                                            deletion.lineage(),
+                                            deletion.revision() - 1,
+                                            Optional.empty())),
+                            Optional.empty());
             case Deletion deletion ->
                     take(
                             target,
@@ -309,23 +394,34 @@ public record RestorePointResolver(
                                         .map(TimeExplanation::between)
                                         .map(when -> ", " + when)
                                         .orElse("")));
-        // The search also reads a suspect snapshot, which is beyond the newest range.
-        outrunRange(target)
-                .map(newest -> Math.max(newest.last(), deletion.revision()))
-                .filter(searched -> live.orElseThrow().revision() > searched)
-                .ifPresent(searched ->
-                        explanation.add(
-                                "The key may have been deleted again in revisions %d to %d, which are not archived yet."
-                                        .formatted(searched + 1, live.orElseThrow().revision())));
+        if (isOutrun(target)) {
+            explanation.add(
+                    "Revisions %d to %d are not archived yet, and were not searched."
+                            .formatted(lastSearched().last() + 1, live.orElseThrow().revision()));
+        }
         return explanation;
     }
 
-    /// Returns the newest range if the running cluster has later changes that may be the deletion.
-    private Optional<Range> outrunRange(RestoreTarget.BeforeDelete target) {
-        return catalog.newestRange()
-                .filter(newest ->
-                        target.before().filter(time -> newest.until().isAfter(time.at())).isEmpty())
-                .filter(newest -> live.filter(now -> now.revision() > newest.last()).isPresent());
+    /// A busy cluster is always slightly ahead of its backups. That alone is no reason to refuse,
+    /// because the key would have to be both created and deleted in that short time.
+    private boolean mayBeDeletedAgain(RestoreTarget.BeforeDelete target, Deletion deletion) {
+        if (!isOutrun(target)) {
+            return false;
+        }
+        return deletion.recreated()
+                || lastSearched().end().plus(USUAL_LAG_MAX).isBefore(live.orElseThrow().at());
+    }
+
+    /// Returns whether the running cluster has later changes that may include the deletion.
+    private boolean isOutrun(RestoreTarget.BeforeDelete target) {
+        Range searched = lastSearched();
+        return target.before().filter(time -> searched.until().isAfter(time.at())).isEmpty()
+                && live.filter(now -> now.revision() > searched.last()).isPresent();
+    }
+
+    /// The search also reads a snapshot with a suspect key count.
+    private Range lastSearched() {
+        return catalog.lastRange(catalog.withoutLost(catalog.lineages()).getFirst());
     }
 
     private static ErrorCode outside(boolean inGap) {
@@ -333,7 +429,7 @@ public record RestorePointResolver(
     }
 
     private Resolution take(RestoreTarget target, Resolved resolved) throws IOException {
-        var chain = catalog.chain(resolved.lineage(), resolved.revision());
+        var chain = catalog.chain(resolved.lineage(), resolved.revision(), target.time());
         if (chain.isPresent()) {
             return chosen(target, chain.get(), resolved);
         }
@@ -365,6 +461,7 @@ public record RestorePointResolver(
                         chain,
                         moment,
                         new DataLossEstimate(catalog, log, live).after(chain),
+                        new UserEvidence(catalog, log, target, chain).compare(),
                         resolved.explanation(),
                         ChainWarnings.of(catalog, chain)));
     }

@@ -10,8 +10,12 @@ import java.util.Optional;
 
 /// The point in time that the user wants to restore.
 public sealed interface RestoreTarget {
-    /// The latest restorable point.
+    /// The latest restorable point. It is refused if the newest point has a suspect key count.
     record Latest() implements RestoreTarget {}
+
+    /// The newest point, even if its key count is suspect. It is the target of the readers that
+    /// change no cluster, and were given none.
+    record Newest() implements RestoreTarget {}
 
     /// A backup, identified by its ID or a prefix of the ID.
     record Snapshot(String id) implements RestoreTarget {}
@@ -42,7 +46,7 @@ public sealed interface RestoreTarget {
     /// Returns the target as the user specified it.
     default String requested() {
         return switch (this) {
-            case Latest _ -> "latest";
+            case Latest _, Newest _ -> "latest";
             case Snapshot(var id) -> id.equals(Catalog.LATEST) ? "the newest backup" : id;
             case File(var path) -> path.toString();
             case Revision(var revision, var lineage) ->
@@ -52,6 +56,16 @@ public sealed interface RestoreTarget {
                     KeyText.of(key)
                             + before.map(time -> ", deleted before " + time.text()).orElse("");
         };
+    }
+
+    /// Returns the time that the target names, or [Instant#MAX] if it is no [Time].
+    default Instant time() {
+        return this instanceof Time time ? time.at() : Instant.MAX;
+    }
+
+    /// Returns whether the target means the end of the backups.
+    default boolean latest() {
+        return this instanceof Latest || this instanceof Newest;
     }
 
     /// Returns whether the target depends on a time.
@@ -64,7 +78,7 @@ public sealed interface RestoreTarget {
     /// Returns the kind of target as one word.
     default String kind() {
         return switch (this) {
-            case Latest _ -> "latest";
+            case Latest _, Newest _ -> "latest";
             case Snapshot _ -> "snapshot";
             case File _ -> "file";
             case Revision _ -> "revision";

@@ -16,6 +16,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -28,6 +30,10 @@ import java.util.function.BinaryOperator;
 /// The footers give the times at the ends of all segments. Of the segments that are read, only the
 /// revisions are kept at which the answer changes, so memory does not grow with their size.
 final class TimeEvidence {
+    /// How long a clock is taken to have been wrong before or after a jump. The archive does not
+    /// show that, but a time service corrects a clock within minutes.
+    private static final Duration WRONG_CLOCK_MAX = Duration.ofHours(1);
+
     private final List<Entry> segments;
     private final LogSearch log;
     private final Instant time;
@@ -35,6 +41,9 @@ final class TimeEvidence {
 
     /// The revisions that the cluster had reached when snapshots began, with those times.
     private final NavigableMap<Long, Instant> snapshots = new TreeMap<>();
+
+    /// The revisions of the snapshots that were taken at or after the time.
+    private final NavigableSet<Long> laterSnapshots = new TreeSet<>();
 
     private final NavigableMap<Long, RevisionTime> known = new TreeMap<>();
     private final Set<Entry> read = new HashSet<>();
@@ -58,6 +67,9 @@ final class TimeEvidence {
             long barrier = backup.manifest().source().barrierRevision();
             evidence.snapshots.merge(
                     barrier, backup.manifest().takenAt(), BinaryOperator.minBy(Instant::compareTo));
+            if (!backup.manifest().takenAt().isBefore(time)) {
+                evidence.laterSnapshots.add(backup.manifest().revision());
+            }
         }
         for (var entry : evidence.segments) {
             var footer = entry.segment();
@@ -159,9 +171,13 @@ final class TimeEvidence {
     }
 
     /// Returns the highest archived revision that the cluster may have reached. There must be a
-    /// segment.
-    long lastPossible() {
-        return firstLater().map(later -> later.revision() - 1).orElse(known.lastKey());
+    /// segment. A later snapshot shows that a cluster was quiet while nothing was archived.
+    ///
+    /// @param certain a revision that the cluster had reached
+    long lastPossible(long certain) {
+        long byArchive = firstLater().map(later -> later.revision() - 1).orElse(known.lastKey());
+        Long bySnapshot = laterSnapshots.ceiling(certain);
+        return bySnapshot == null ? byArchive : Math.min(byArchive, bySnapshot);
     }
 
     /// Returns the first segment that has this revision or a higher one.
@@ -184,7 +200,6 @@ final class TimeEvidence {
 
     /// Returns the revisions that the time can mean, if a later revision contradicts the first that
     /// is recorded as later than the time.
-
     Optional<RevisionRange> candidates(LineageId lineage) throws IOException {
         if (firstLater().isEmpty()) {
             return Optional.empty();
@@ -239,6 +254,36 @@ final class TimeEvidence {
                 .filter(other -> runsBackward(earlier.notBefore(), other.notAfter()))
                 .map(RevisionTime::revision)
                 .findFirst();
+    }
+
+    /// Returns the revisions between the selected one and a jump back of the archiver's clock, if
+    /// the time is close to that jump. Nothing tells on which side of it the clock was wrong.
+    Optional<RevisionRange> candidatesBesideJump(LineageId lineage, long selected)
+            throws IOException {
+        readStartAfterRestart();
+        Instant highest = Instant.MIN;
+        for (RevisionTime change : known.values()) {
+            highest = Collections.max(List.of(highest, change.notBefore()));
+            if (Duration.between(change.notAfter(), highest).compareTo(TimeSearch.DOUBT_MAX) <= 0) {
+                continue;
+            }
+            // The jump is somewhere between these two, unless their segment was read.
+            long first =
+                    Objects.requireNonNullElse(
+                            known.lowerKey(change.revision()), change.revision() - 1);
+            long last = change.revision() - 1;
+            if (selected < last && time.plus(WRONG_CLOCK_MAX).isAfter(change.notAfter())) {
+                return Optional.of(new RevisionRange(lineage, selected, last));
+            }
+            // Times that are still in the future show that the earlier clock was the wrong one.
+            if (selected > first
+                    && time.isBefore(highest.plus(WRONG_CLOCK_MAX))
+                    && !runsBackward(highest, now)) {
+                return Optional.of(new RevisionRange(lineage, first, selected));
+            }
+            highest = Instant.MIN;
+        }
+        return Optional.empty();
     }
 
     /// Evidence that a clock was set back, or that two machines' clocks differ.

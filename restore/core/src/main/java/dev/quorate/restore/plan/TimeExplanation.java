@@ -3,7 +3,6 @@ package dev.quorate.restore.plan;
 import dev.quorate.Text;
 import dev.quorate.restore.plan.TimeSearch.Found;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -11,9 +10,6 @@ import java.util.List;
 
 /// Explains which revision a time resolved to, and how certain that is.
 final class TimeExplanation {
-    /// A running archiver knows the time of a change to about a second.
-    private static final Duration USUAL_DOUBT_MAX = Duration.ofSeconds(10);
-
     private TimeExplanation() {}
 
     static List<String> of(Instant time, Found found) {
@@ -36,30 +32,12 @@ final class TimeExplanation {
                     "%s may also have been committed by then, but only a later time is recorded."
                             .formatted(Text.count(found.possible(), "later revision")));
         }
-        text.addAll(doubts(found));
-        return text;
-    }
-
-    /// Returns the reasons why the cluster may have been at another revision.
-    private static List<String> doubts(Found found) {
-        var doubts = new ArrayList<String>();
-        boolean vague =
-                found.next()
-                        .filter(next ->
-                                next.notBefore().plus(USUAL_DOUBT_MAX).isBefore(next.notAfter()))
-                        .isPresent();
-        if (vague && found.possible() > 0) {
-            long last = found.revision() + found.possible();
-            doubts.add(
-                    "The cluster may have been at any revision from %d to %d, because the archiver was behind or its clock had jumped. For the last, use --to-revision %s@%d."
-                            .formatted(found.revision(), last, found.lineage(), last));
-        }
         found.jump()
                 .ifPresent(jump ->
-                        doubts.add(
+                        text.add(
                                 "The recorded times run backward by at least %s before revision %d. If the clock was wrong at the requested time, so is the selected revision."
                                         .formatted(Text.age(jump.atLeast()), jump.revision())));
-        return doubts;
+        return text;
     }
 
     static String between(RevisionTime moment) {

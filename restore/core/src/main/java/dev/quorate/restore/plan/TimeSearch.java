@@ -1,10 +1,12 @@
 package dev.quorate.restore.plan;
 
+import dev.quorate.Text;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -17,6 +19,11 @@ import java.util.stream.Stream;
 ///
 /// @param live the revision of the running cluster, which belongs to the most recent lineage
 record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevision> live) {
+    /// A running archiver knows the time of a change to about a second.
+    static final Duration DOUBT_MAX = Duration.ofSeconds(10);
+
+    private static final String CLOCK_JUMPED = "the daemon's clock has jumped";
+
     sealed interface Answer {}
 
     /// @param last the time of the revision, if the archive records it
@@ -30,9 +37,28 @@ record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevisio
             Optional<RevisionTime> next,
             long possible,
             Optional<TimeEvidence.Jump> jump)
-            implements Answer {}
+            implements Answer {
+        /// Returns whether the next change may be before the time, and its own time is not known to
+        /// within [#DOUBT_MAX].
+        boolean isVague() {
+            return possible > 0
+                    && next.filter(change ->
+                                    change.notBefore().plus(DOUBT_MAX).isBefore(change.notAfter()))
+                            .isPresent();
+        }
 
-    record Ambiguous(RevisionRange candidates) implements Answer {}
+        Ambiguous asAmbiguous() {
+            RevisionTime change = next.orElseThrow();
+            return new Ambiguous(
+                    new RevisionRange(lineage, revision, revision + possible),
+                    "the archive has no exact times from %s to %s, as when the daemon is down"
+                            .formatted(
+                                    Text.time(change.notBefore()), Text.time(change.notAfter())));
+        }
+    }
+
+    /// @param cause a clause
+    record Ambiguous(RevisionRange candidates, String cause) implements Answer {}
 
     record Outside(Optional<NearestPoint> before, Optional<NearestPoint> after) implements Answer {}
 
@@ -65,8 +91,17 @@ record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevisio
                         live.map(LiveRevision::at).orElseGet(Instant::now));
         var candidates = evidence.candidates(lineage);
         if (candidates.isPresent()) {
-            return new Ambiguous(candidates.get());
+            return new Ambiguous(candidates.get(), CLOCK_JUMPED);
         }
+        Answer answer = byRecordedTimes(lineage, time, evidence);
+        if (answer instanceof Found found) {
+            candidates = evidence.candidatesBesideJump(lineage, found.revision());
+        }
+        return candidates.isPresent() ? new Ambiguous(candidates.get(), CLOCK_JUMPED) : answer;
+    }
+
+    private Answer byRecordedTimes(LineageId lineage, Instant time, TimeEvidence evidence)
+            throws IOException {
         long certain = evidence.lastCertain();
         var segment = evidence.segmentFrom(certain + 1);
         if (segment.isEmpty()) {
@@ -90,7 +125,7 @@ record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevisio
                 revision,
                 last,
                 Optional.of(next),
-                evidence.lastPossible() - revision,
+                evidence.lastPossible(revision) - revision,
                 evidence.firstJump());
     }
 

@@ -1,11 +1,13 @@
 package dev.quorate.restore.rebuild;
 
+import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Unusable;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.restore.plan.Resolution;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestoreChain;
 
@@ -100,8 +102,41 @@ public record RestoreRepository(
                 backups, log, catalog, fallbacks.map(all -> all.without(base)), corrupt, leases);
     }
 
-    /// Returns the best remaining chain to the same revision.
+    /// Returns the best remaining chain to the same revision. It must have the users and roles of
+    /// the plan, unless the operator allows a mismatch.
     Optional<RestoreChain> fallbackFor(RestoreChain chain) {
+        Optional<RestoreChain> same =
+                fallbacks.flatMap(all ->
+                        all.withLog(catalog)
+                                .withUsersOf(chain.base())
+                                .chain(chain.lineage(), chain.revision()));
+        if (same.isEmpty() && catalog.mismatchAllowed()) {
+            return anyFallbackFor(chain);
+        }
+        return same;
+    }
+
+    /// Returns the warning that one chain takes the place of another.
+    static String fallbackWarning(
+            OperatorException damage, RestoreChain planned, RestoreChain other) {
+        String warning =
+                "%s; falling back to backup %s".formatted(damage.problem(), other.base().id());
+        if (!other.base().manifest().auth().equals(planned.base().manifest().auth())) {
+            return warning + ", which has other users and roles";
+        }
+        return warning;
+    }
+
+    /// Returns the error for a chain without a fallback. It offers one that has other users and
+    /// roles.
+    OperatorException refuse(RestoreChain chain, OperatorException damage) {
+        if (anyFallbackFor(chain).isEmpty()) {
+            return damage;
+        }
+        return damage.withRemedy(damage.remedy().or(Resolution.ALLOW_OTHER_USERS));
+    }
+
+    private Optional<RestoreChain> anyFallbackFor(RestoreChain chain) {
         return fallbacks.flatMap(
                 all -> all.withLog(catalog).chain(chain.lineage(), chain.revision()));
     }

@@ -89,13 +89,12 @@ record StagedChanges(
         }
         var fallback = left.fallbackFor(chain);
         if (fallback.isEmpty()) {
-            throw refusal;
+            throw left.refuse(chain, refusal);
         }
         var other = fallback.get();
         Files.deleteIfExists(file);
         scratch.requireSpace(other.rawBytes());
-        listener.warning(
-                "%s; falling back to backup %s".formatted(refusal.problem(), other.base().id()));
+        listener.warning(RestoreRepository.fallbackWarning(refusal, chain, other));
         return fetch(left, other, file, scratch, listener);
     }
 

@@ -80,21 +80,23 @@ public final class StagedInputs implements AutoCloseable {
             if (changes == null) {
                 throw damaged;
             }
-            var left = source.without(chain().base());
+            RestoreChain planned = chain();
+            var left = source.without(planned.base());
             var other = left.fallbackFor(chain());
             boolean onlyThisBackup =
                     damaged.failure() == Failure.MISMATCH || damaged instanceof UnreadableException;
-            if (!onlyThisBackup || other.isEmpty()) {
+            if (!onlyThisBackup) {
                 throw damaged;
+            }
+            if (other.isEmpty()) {
+                throw left.refuse(chain(), damaged);
             }
             changes().spool().ifPresent(EventSpool::close);
             changes = null;
             Files.deleteIfExists(eventFile);
             Files.deleteIfExists(baseFile);
             scratch.requireSpace(other.get().rawBytes());
-            listener.warning(
-                    "%s; falling back to backup %s"
-                            .formatted(damaged.problem(), other.get().base().id()));
+            listener.warning(RestoreRepository.fallbackWarning(damaged, planned, other.get()));
             download(left, other.get(), scratch, listener);
             return;
         }

@@ -22,6 +22,7 @@ import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.plan.RestoredUsers;
 import dev.quorate.restore.plan.TestRepository;
 import dev.quorate.restore.rebuild.RebuildOptions;
 import dev.quorate.restore.rebuild.RestoreRepository;
@@ -68,6 +69,7 @@ class DrillRunnerTest {
                         new RestoreChain(base, 50, List.of()),
                         Optional.empty(),
                         new RestorePoint.DataLoss(50, Optional.of(0L), false, List.of()),
+                        RestoredUsers.UNCHANGED,
                         List.of(),
                         List.of());
         return new RestorePlan(

@@ -226,17 +226,54 @@ class BeforeDeleteTest {
     }
 
     @Test
-    void warnsThatUnarchivedRevisionsMayContainLaterDeletion() throws Exception {
+    void refusesIfTheBackupsAreFarBehindTheCluster() throws Exception {
+        shelf.deletes(33, "config");
+        shelf.archived();
+
+        var refusal =
+                (Resolution.Unreachable)
+                        shelf.resolver(
+                                        Optional.of(
+                                                new LiveRevision(
+                                                        75, true, TestRepository.received(80))))
+                                .resolve(beforeDelete(Optional.empty()));
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.DELETION_NOT_ARCHIVED);
+        assertThat(refusal.exception().remedy().text()).contains("backup now", "--to-revision 32");
+    }
+
+    @Test
+    void refusesIfTheKeyWasCreatedAgainAndTheClusterIsAhead() throws Exception {
+        shelf.deletes(33, "key-47");
+        shelf.archived();
+        var target =
+                new RestoreTarget.BeforeDelete(
+                        "key-47".getBytes(StandardCharsets.UTF_8), Optional.empty());
+        Instant now = TestRepository.received(61);
+
+        var refusal =
+                (Resolution.Unreachable)
+                        shelf.resolver(Optional.of(new LiveRevision(61, true, now)))
+                                .resolve(target);
+        Resolution idle =
+                shelf.resolver(Optional.of(new LiveRevision(60, true, now))).resolve(target);
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.DELETION_NOT_ARCHIVED);
+        assertThat(idle.orThrow().revision()).isEqualTo(32);
+    }
+
+    @Test
+    void acceptsABusyClusterThatIsSecondsAhead() throws Exception {
         shelf.deletes(33, "config");
         shelf.archived();
 
         var choice =
-                shelf.resolver(Optional.of(new LiveRevision(75, true, TestRepository.received(80))))
+                shelf.resolver(Optional.of(new LiveRevision(75, true, TestRepository.received(61))))
                         .resolve(beforeDelete(Optional.empty()))
                         .orThrow();
 
         assertThat(choice.revision()).isEqualTo(32);
-        assertThat(choice.explanation().getLast()).contains("revisions 61 to 75");
+        assertThat(choice.explanation().getLast()).contains("Revisions 61 to 75");
     }
 
     @Test

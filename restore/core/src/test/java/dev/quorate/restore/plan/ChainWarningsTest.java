@@ -40,21 +40,4 @@ class ChainWarningsTest {
             assertThat(caveats(shelf)).noneMatch(text -> text.contains("unusable"));
         }
     }
-
-    /// etcd before 3.5 does not report the auth revision, so authentication may have been enabled
-    /// since.
-    @Test
-    void warnsWhenAuthChangesAreUnknown(@TempDir Path root) throws Exception {
-        try (var shelf = new TestRepository(root)) {
-            shelf.base(10);
-            shelf.segment(11, 20);
-            assertThat(caveats(shelf)).noneMatch(text -> text.contains("is unknown"));
-
-            shelf.usersUntold();
-            shelf.segment(21, 30);
-
-            assertThat(caveats(shelf))
-                    .anySatisfy(text -> assertThat(text).contains("Users", "is unknown"));
-        }
-    }
 }

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -61,7 +62,7 @@ class ClockJumpTest {
 
     @ParameterizedTest(name = "revisions {0} to {1} are {2} s ahead; noticed: {3}")
     @MethodSource("wrongClocks")
-    void neverSelectsAWrongRevisionSilently(int first, int last, int seconds, boolean noticed)
+    void neverSelectsAWrongRevision(int first, int last, int seconds, boolean noticed)
             throws Exception {
 
         stored.wrongClock(first, last, Duration.ofSeconds(seconds), noticed);
@@ -69,13 +70,7 @@ class ClockJumpTest {
 
         for (long truth = 12; truth < 60; truth += 3) {
             switch (resolver.resolve(justAfter(truth))) {
-                case Resolution.Chosen(var point) -> {
-                    if (point.revision() != truth) {
-                        assertThat(point.explanation())
-                                .as("%d for %d", point.revision(), truth)
-                                .anyMatch(text -> text.contains("clock"));
-                    }
-                }
+                case Resolution.Chosen(var point) -> assertThat(point.revision()).isEqualTo(truth);
                 case Resolution.Unreachable refusal -> {
                     assertThat(refusal.code()).isEqualTo(ErrorCode.TIME_AMBIGUOUS);
                     assertThat(truth)
@@ -97,7 +92,7 @@ class ClockJumpTest {
             assertThat(point.revision()).isEqualTo(truth);
             assertThat(point.explanation()).noneMatch(text -> text.contains("clock"));
         }
-        assertThat(resolver.resolve(justAfter(31)).orThrow().explanation().getLast())
+        assertThat(((Resolution.Unreachable) resolver.resolve(justAfter(31))).problem())
                 .contains("any revision from 28 to 31");
     }
 
@@ -116,16 +111,34 @@ class ClockJumpTest {
 
             assertThat(refusal.code()).isEqualTo(ErrorCode.TIME_AMBIGUOUS);
             assertThat(refusal.remedy().text())
-                    .contains("use --to-revision 28", "use --to-revision 55");
+                    .contains("with --to-revision 28", "with --to-revision 55");
         }
     }
 
     @Test
-    void warnsOfAClockThatWasAheadUntilAfterTheTime() throws Exception {
+    void refusesATimeShortlyBeforeTheClockWasSetBack() throws Exception {
         stored.wrongClock(11, 45, Duration.ofSeconds(60), false);
 
-        var point = resolver().resolve(justAfter(25)).orThrow();
+        var refusal = (Resolution.Unreachable) resolver().resolve(justAfter(25));
 
+        assertThat(refusal.code()).isEqualTo(ErrorCode.TIME_AMBIGUOUS);
+        assertThat(refusal.problem()).contains("any revision from 19 to 45");
+    }
+
+    @Test
+    void resolvesATimeHoursAfterAJump() throws Exception {
+        stored.wrongClock(11, 20, Duration.ofSeconds(60), false);
+        stored.wrongClock(31, 60, TWO_HOURS, false);
+        stored.archived();
+        Instant time = TestRepository.received(55).plus(TWO_HOURS).plusSeconds(5);
+        var live = new LiveRevision(60, true, time.plus(TWO_HOURS));
+
+        var point =
+                stored.resolver(Optional.of(live))
+                        .resolve(new RestoreTarget.Time(time, ""))
+                        .orThrow();
+
+        assertThat(point.revision()).isEqualTo(55);
         assertThat(point.explanation().getLast()).startsWith("The recorded times run backward");
     }
 

@@ -127,7 +127,7 @@ class RestorePointResolverTest {
                                 UnreadObjects.NONE),
                         trust,
                         highest,
-                        waiting),
+                        new UnstoredChanges(waiting, Optional.empty())),
                 new LogSearch((_, _) -> {
                     throw new AssertionError("there is no log");
                 }),
@@ -318,13 +318,16 @@ class RestorePointResolverTest {
     }
 
     @Test
-    void warnsAboutSegmentsThatAreNotUploaded() throws Exception {
+    void latestRefusesWhileSegmentsAreNotUploaded() throws Exception {
         var latest = new RestoreTarget.Latest();
         var backup = backup(1, by(OURS));
 
+        var waiting = refusal(among(ours(), HighWatermark.NONE, 2, backup), latest);
+        assertThat(waiting.code()).isEqualTo(ErrorCode.LATEST_NOT_RESTORABLE);
+        assertThat(waiting.remedy().text()).contains("quorate daemon run", "--to-revision");
         assertThat(
                         among(ours(), HighWatermark.NONE, 2, backup)
-                                .resolve(latest)
+                                .resolve(new RestoreTarget.Newest())
                                 .orThrow()
                                 .warnings())
                 .anySatisfy(text ->

@@ -143,34 +143,6 @@ class TargetResolutionTest {
         assertThat(choice.lost().events()).as("events cannot be counted").isEmpty();
     }
 
-    /// A watch does not report users and roles.
-    @Test
-    void warnsAboutUsersAndRolesThatAreNotRestored() throws Exception {
-        shelf.users(3);
-        shelf.base(10);
-        shelf.segment(11, 20);
-        shelf.users(4);
-        shelf.segment(21, 30);
-
-        assertThat(chosen(new RestoreTarget.Revision(20)).warnings())
-                .anyMatch(text -> text.contains("are restored from the snapshot"))
-                .noneMatch(text -> text.contains("are not restored"));
-        assertThat(chosen(new RestoreTarget.Revision(30)).warnings())
-                .anyMatch(text -> text.contains("Users or roles changed between the snapshot"));
-    }
-
-    @Test
-    void warnsAboutAuthenticationThatOnlyTheNextSnapshotShows() throws Exception {
-        shelf.base(10);
-        shelf.segment(11, 20);
-        shelf.users(4);
-        shelf.base(20);
-
-        assertThat(chosen(new RestoreTarget.Revision(15)).warnings())
-                .anyMatch(text -> text.startsWith("Authentication is off in the restored data"))
-                .anyMatch(text -> text.contains("between this snapshot and the next one"));
-    }
-
     @Test
     void countsRevisionsAfterAGapAsLost() throws Exception {
         shelf.base(10);
@@ -179,22 +151,6 @@ class TargetResolutionTest {
         shelf.segment(31, 40);
 
         assertThat(chosen(new RestoreTarget.Revision(15)).lost().last()).isEqualTo(40);
-    }
-
-    /// Otherwise revoked users would regain access.
-    @Test
-    void prefersLatestAuthRevisionToHigherVerificationLevel() throws Exception {
-        shelf.users(3);
-        shelf.verifiedBase(10);
-        shelf.users(4);
-        shelf.base(20);
-        shelf.segment(11, 30);
-
-        var route = chosen(new RestoreTarget.Revision(30)).chain();
-
-        assertThat(route.base().manifest().revision()).isEqualTo(20);
-        assertThat(chosen(new RestoreTarget.Revision(15)).chain().base().manifest().revision())
-                .isEqualTo(10);
     }
 
     @ParameterizedTest
@@ -325,11 +281,35 @@ class TargetResolutionTest {
         shelf.archived();
         shelf.base(shelf.manifest(TestRepository.LINEAGE, 40, -1, TestRepository.received(33)));
 
-        var choice = chosen(at(TestRepository.received(34)));
+        var choice = chosen(at(TestRepository.received(33)));
+        var later = unreachable(at(TestRepository.received(34)));
 
         assertThat(choice.revision()).isEqualTo(40);
         assertThat(choice.explanation().get(1)).contains("revision 41");
-        assertThat(chosen(at(TestRepository.received(32))).revision()).isEqualTo(32);
+        assertThat(later.before().orElseThrow().revision()).isEqualTo(40);
+    }
+
+    @Test
+    void refusesATimeAtWhichTheArchiverWasDown() throws Exception {
+        shelf.base(10);
+        shelf.recorded(11, 15, TestRepository.received(10), TestRepository.received(30));
+        shelf.segment(11, 15);
+
+        var refusal = unreachable(at(TestRepository.received(20))).exception();
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.TIME_AMBIGUOUS);
+        assertThat(refusal.remedy().text())
+                .contains("with --to-revision 10  #", "with --to-revision 15  #");
+    }
+
+    @Test
+    void laterSnapshotShowsThatTheClusterWasQuietWhileTheArchiverWasDown() throws Exception {
+        shelf.base(10);
+        shelf.base(shelf.manifest(TestRepository.LINEAGE, 10, -1, TestRepository.received(25)));
+        shelf.recorded(11, 15, TestRepository.received(10), TestRepository.received(30));
+        shelf.segment(11, 15);
+
+        assertThat(chosen(at(TestRepository.received(20))).revision()).isEqualTo(10);
     }
 
     /// A later change may be the one that the user wants to undo.

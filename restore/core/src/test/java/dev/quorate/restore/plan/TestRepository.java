@@ -92,6 +92,11 @@ public final class TestRepository implements AutoCloseable {
         auth = new AuthState(true, revision);
     }
 
+    /// Changes users or roles while authentication is off.
+    void usersWithoutAuthentication(long revision) {
+        auth = new AuthState(false, revision);
+    }
+
     /// Simulates an archiver outage: later changes may have been committed at any time since then.
     void archiverDownSince(Instant time) {
         lookedAt = time;

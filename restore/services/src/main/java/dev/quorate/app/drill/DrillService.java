@@ -28,6 +28,7 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.drill.DrillRunner;
 import dev.quorate.restore.drill.ObjectCheck;
+import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rebuild.RebuildOptions;
 import dev.quorate.restore.rebuild.RestoreRepository;
@@ -74,7 +75,7 @@ public final class DrillService {
     public Plan plan(RestoreTarget target, ProgressListener progress)
             throws IOException, InterruptedException {
         var sources = RestoreFacts.of(scope, target, clock, progress);
-        var point = sources.resolve(target).orThrow();
+        RestorePoint point = sources.pointForDrill(target, progress);
         var options =
                 new RebuildOptions(
                         RevisionBump.beyond(sources.highestRevision()),

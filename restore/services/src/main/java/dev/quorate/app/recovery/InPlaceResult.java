@@ -25,6 +25,8 @@ import java.util.Optional;
 /// @param outageSeconds from stopping the first old member until clients could use the new ones;
 ///   empty if the outage may have begun earlier, or has not ended
 /// @param recovered present for a quorum recovery, unless it was resumed
+/// @param usersAndRolesLoss how the users and roles may differ from those of the target; empty if
+///   an earlier command has chosen the data
 /// @param assumedLeases empty if an earlier command has built the snapshot
 /// @param remaining the commands that the owner of an adopted cluster still has to run
 public record InPlaceResult(
@@ -40,6 +42,7 @@ public record InPlaceResult(
         Optional<BackupId> savedBackup,
         Optional<Duration> outageSeconds,
         Optional<Recovered> recovered,
+        Optional<String> usersAndRolesLoss,
         @JsonProperty("phaseSeconds") PhaseTimes seconds,
         List<AssumedLease> assumedLeases,
         Remedy remaining) {

@@ -180,13 +180,18 @@ public final class InPlaceRun {
             var replacement = new DataReplacement(handle.state(), cluster.driver(), source, lock);
             try {
                 Optional<InPlaceResult.Recovered> recovered = Optional.empty();
+                Optional<String> usersLoss = Optional.empty();
                 if (confirmed.work().isPresent()) {
                     ReplacementWork work = confirmed.work().get();
                     planner.safeguards().requireNoNewFault(work, planner.view());
-                    recovered = begin(replacement, source, confirmed).recovered(handle);
+                    ReplacementWork installed = begin(replacement, source, confirmed);
+                    recovered = installed.recovered(handle);
+                    usersLoss = installed.restore().point().users().loss();
                 }
                 return complete(
-                        replacement, source, new Beginning(confirmed.planning(), recovered));
+                        replacement,
+                        source,
+                        new Beginning(confirmed.planning(), recovered, usersLoss));
             } catch (ClosedByInterruptException interrupted) {
                 throw interrupted;
             } catch (OperatorException | IOException failed) {
@@ -477,6 +482,7 @@ public final class InPlaceRun {
                 committed.previous().backup().flatMap(BackupId::parse),
                 wasDownBefore(committed.request()) ? Optional.empty() : ending.untilServing(),
                 beginning.recovered(),
+                beginning.usersLoss(),
                 ending.times(),
                 ending.assumedLeases(),
                 ending.remaining());
@@ -617,7 +623,10 @@ public final class InPlaceRun {
     }
 
     /// The part of the result from the steps before the point of no return.
-    private record Beginning(Duration planning, Optional<InPlaceResult.Recovered> recovered) {}
+    private record Beginning(
+            Duration planning,
+            Optional<InPlaceResult.Recovered> recovered,
+            Optional<String> usersLoss) {}
 
     /// The part of the result from the steps after the point of no return.
     private record Ending(

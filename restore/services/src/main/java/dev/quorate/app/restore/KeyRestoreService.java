@@ -163,7 +163,7 @@ public final class KeyRestoreService {
         var sources = RestoreFacts.of(scope, target, clock, progress);
         try (var _ = scope.repository().reader().reuse().open();
                 var transfer = progress.transfer()) {
-            var point = sources.resolve(target, decoder).orThrow();
+            var point = sources.pointForKeys(target, decoder, progress);
             var inputs = sources.fetch(point, transfer);
             try {
                 var _ = RebuiltSnapshot.compare(inputs);

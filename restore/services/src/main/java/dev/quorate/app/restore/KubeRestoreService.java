@@ -257,7 +257,7 @@ public final class KubeRestoreService {
     private boolean existsAtLatestPoint(ObjectSelection selection, ProgressListener progress)
             throws IOException, InterruptedException {
         try (var latest =
-                keyRestores.select(new RestoreTarget.Latest(), KeyScope.all(), decoder, progress)) {
+                keyRestores.select(new RestoreTarget.Newest(), KeyScope.all(), decoder, progress)) {
             return !selection.read(latest.keys(), decoder).entries().isEmpty();
         }
     }

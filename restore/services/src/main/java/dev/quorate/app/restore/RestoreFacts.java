@@ -21,6 +21,7 @@ import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCursor;
 import dev.quorate.backup.repository.Successions.Replacement;
 import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.manager.control.Cluster;
@@ -30,6 +31,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.kubernetes.ObjectDeletionSearch;
 import dev.quorate.restore.plan.LiveRevision;
@@ -43,6 +45,7 @@ import dev.quorate.restore.plan.RestorePointResolver;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.SnapshotHistorySearch;
 import dev.quorate.restore.plan.SnapshotHistorySearch.Generation;
+import dev.quorate.restore.plan.UnstoredChanges;
 import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.restore.rebuild.StagedInputs;
 
@@ -155,7 +158,7 @@ public final class RestoreFacts implements SnapshotHistorySearch {
                         history.log(),
                         Optional.of(key),
                         highest.within(history, all),
-                        certain ? 0 : pendingSegments(scope)),
+                        unstored(scope, certain)),
                 log,
                 live,
                 replaced);
@@ -173,7 +176,10 @@ public final class RestoreFacts implements SnapshotHistorySearch {
                     revision.lineage().isPresent()
                             ? scope.select(all, revision.lineage().get())
                             : scope.select(all);
-            case RestoreTarget.Latest _, RestoreTarget.Time _, RestoreTarget.BeforeDelete _ ->
+            case RestoreTarget.Latest _,
+                    RestoreTarget.Newest _,
+                    RestoreTarget.Time _,
+                    RestoreTarget.BeforeDelete _ ->
                     scope.select(all);
         };
     }
@@ -190,12 +196,19 @@ public final class RestoreFacts implements SnapshotHistorySearch {
         return branch.cluster().get();
     }
 
-    /// Counts the segments that wait for their upload. The result is 0 while the cluster has
-    /// quorum, because there are always some.
-    private static int pendingSegments(BackupScope scope) throws IOException {
-        return scope.cluster().isEmpty()
-                ? 0
-                : SpoolState.ofAnyMachine(scope.cluster().get().state()).segments();
+    /// @param hasQuorum whether the cluster is running. Some segments then always wait for their
+    ///   upload, so they are not counted.
+    private static UnstoredChanges unstored(BackupScope scope, boolean hasQuorum)
+            throws IOException {
+        if (scope.cluster().isEmpty()) {
+            return UnstoredChanges.NONE;
+        }
+        StoredClusterState state = scope.cluster().get().state();
+        return new UnstoredChanges(
+                hasQuorum ? 0 : SpoolState.ofAnyMachine(state).segments(),
+                ArchiverHeartbeat.read(state)
+                        .filter(ArchiverHeartbeat::usersChanged)
+                        .map(ArchiverHeartbeat::at));
     }
 
     /// Queries the cluster's revision.
@@ -255,12 +268,42 @@ public final class RestoreFacts implements SnapshotHistorySearch {
         return scope.spec();
     }
 
-    /// Resolves a target. The deletion of a Kubernetes object begins before its key is removed.
-    public Resolution resolve(RestoreTarget target) throws IOException, InterruptedException {
-        return resolve(target, ObjectDecoder.DEFAULT);
+    /// Resolves a target for a restore of the whole cluster, whose plan shows what is known about
+    /// it.
+    Resolution resolve(RestoreTarget target) throws IOException, InterruptedException {
+        return resolver().requireUsers(resolve(target, ObjectDecoder.DEFAULT));
     }
 
-    Resolution resolve(RestoreTarget target, ObjectDecoder decoder)
+    /// Resolves a target as a restore does, and reports what its plan would show.
+    public RestorePoint pointForDrill(RestoreTarget target, ProgressListener progress)
+            throws IOException, InterruptedException {
+        RestorePoint point = reported(resolve(target), progress);
+        point.users().loss().ifPresent(progress::warning);
+        return point;
+    }
+
+    /// Like [#pointForDrill], for a reader of keys, to whom users and roles do not matter.
+    RestorePoint pointForKeys(
+            RestoreTarget target, ObjectDecoder decoder, ProgressListener progress)
+            throws IOException, InterruptedException {
+        RestorePoint point = reported(resolve(target, decoder), progress);
+        if (target.latest() && point.lost().live() && point.lost().last() > point.revision()) {
+            progress.note(
+                    "The running cluster is at revision %d. The backups end at revision %d."
+                            .formatted(point.lost().last(), point.revision()));
+        }
+        return point;
+    }
+
+    private static RestorePoint reported(Resolution resolution, ProgressListener progress) {
+        RestorePoint point = resolution.orThrow();
+        point.explanation().forEach(progress::note);
+        point.warnings().forEach(progress::warning);
+        return point;
+    }
+
+    /// The deletion of a Kubernetes object begins before its key is removed.
+    private Resolution resolve(RestoreTarget target, ObjectDecoder decoder)
             throws IOException, InterruptedException {
         var resolution = resolveInBranch(target, decoder);
         if (!(resolution instanceof Resolution.Chosen(var point))) {
@@ -280,9 +323,7 @@ public final class RestoreFacts implements SnapshotHistorySearch {
     private Resolution resolveInBranch(RestoreTarget target, ObjectDecoder decoder)
             throws IOException, InterruptedException {
         var resolution = resolveOrNameOtherStore(target);
-        if (target instanceof RestoreTarget.Latest
-                && replaced.isPresent()
-                && catalog.newest().isPresent()) {
+        if (target.latest() && replaced.isPresent() && catalog.newest().isPresent()) {
             var last = catalog.newest().orElseThrow();
             return new Resolution.Unreachable(
                     Failure.WRONG_KEY,
@@ -362,7 +403,7 @@ public final class RestoreFacts implements SnapshotHistorySearch {
                         .orElse("");
     }
 
-    public RestorePointResolver resolver() {
+    RestorePointResolver resolver() {
         return new RestorePointResolver(catalog, new LogSearch(this::openLog), this, live);
     }
 

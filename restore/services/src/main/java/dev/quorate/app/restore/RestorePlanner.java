@@ -11,6 +11,7 @@ import dev.quorate.restore.RestoreCheckpoint;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.install.VersionCompatibility;
 import dev.quorate.restore.plan.RestorePoint;
+import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rebuild.RebuildOptions;
 
 import java.io.IOException;
@@ -64,7 +65,7 @@ record RestorePlanner(Clusters clusters, RestoreRequest request) {
             return plan(sources);
         }
         var checkpoint = unfinished.checkpoint().get();
-        var target = request.target();
+        RestoreTarget target = checkpoint.original(request.target());
         boolean sameRequest = checkpoint.hasSource(source) && checkpoint.hasTarget(target);
         if (!checkpoint.isFinal()) {
             return sameRequest

@@ -199,6 +199,7 @@ public sealed interface RestorePreview {
     /// @param dataCompared whether the data of the running cluster was found to continue the
     ///   backups. Without that, an empty range does not mean that nothing is lost.
     /// @param clusterDiffers whether the running cluster has another history
+    /// @param usersAndRoles how they may differ from those of the target
     record Lost(
             Optional<Long> firstRevision,
             Optional<Long> lastRevision,
@@ -206,7 +207,8 @@ public sealed interface RestorePreview {
             boolean revisionCompared,
             boolean dataCompared,
             boolean clusterDiffers,
-            List<LineageId> laterLineages) {
+            List<LineageId> laterLineages,
+            Optional<String> usersAndRoles) {
         private static final String NOT_COMPARED =
                 "; only revision numbers were compared, not keys or values";
 
@@ -221,10 +223,18 @@ public sealed interface RestorePreview {
                     lost.live() && !differs,
                     cluster == Agreement.EQUAL,
                     differs,
-                    lost.later());
+                    lost.later(),
+                    point.users().loss());
         }
 
         public String text() {
+            if (usersAndRoles.isPresent()) {
+                return usersAndRoles.get() + "; keys: " + keysText();
+            }
+            return keysText();
+        }
+
+        private String keysText() {
             var parts = new ArrayList<String>();
             firstRevision.ifPresent(first -> parts.add(revisions(first)));
             laterLineages.forEach(

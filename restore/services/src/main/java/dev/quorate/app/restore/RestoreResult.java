@@ -6,6 +6,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.manager.spec.value.ClusterId;
 import dev.quorate.restore.RestoreReport;
+import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
 
 import java.nio.file.Path;
@@ -17,6 +18,7 @@ import java.util.Optional;
 ///
 /// @param revision the revision that the cluster serves or the file contains, after any bump
 /// @param members 0 for a file
+/// @param usersAndRolesLoss how the users and roles may differ from those of the target
 public record RestoreResult(
         Optional<String> cluster,
         Optional<String> file,
@@ -25,6 +27,7 @@ public record RestoreResult(
         int members,
         Verification verification,
         RestoreContents contents,
+        Optional<String> usersAndRolesLoss,
         @JsonProperty("phaseSeconds") PhaseTimes seconds) {
     /// The restored revision before the bump, and the evidence that it is correct.
     ///
@@ -77,7 +80,7 @@ public record RestoreResult(
         }
     }
 
-    static RestoreResult of(RestoreReport report, PhaseTimes times) {
+    static RestoreResult of(RestorePoint point, RestoreReport report, PhaseTimes times) {
         var verified = report.verification();
         return new RestoreResult(
                 Optional.of(report.cluster()),
@@ -90,19 +93,21 @@ public record RestoreResult(
                         verified.matchesSnapshot(),
                         Optional.of(new ClusterId(verified.clusterId()))),
                 RestoreContents.of(report.snapshot().contents()),
+                point.users().loss(),
                 times);
     }
 
     static RestoreResult of(
-            Path file, LineageId lineage, RebuiltSnapshot snapshot, PhaseTimes times) {
+            Path file, RestorePoint point, RebuiltSnapshot snapshot, PhaseTimes times) {
         return new RestoreResult(
                 Optional.empty(),
                 Optional.of(file.toString()),
-                lineage,
+                point.lineage(),
                 snapshot.rebuilt().report().revision(),
                 0,
                 Verification.of(snapshot, snapshot.sample().isPresent(), Optional.empty()),
                 RestoreContents.of(snapshot.contents()),
+                point.users().loss(),
                 times);
     }
 
@@ -116,6 +121,7 @@ public record RestoreResult(
                 members,
                 verification,
                 contents,
+                usersAndRolesLoss,
                 seconds.withBackup(took));
     }
 }

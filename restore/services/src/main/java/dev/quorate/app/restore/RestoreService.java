@@ -491,7 +491,7 @@ public final class RestoreService {
             time.assign(report.phases());
             // The rest has created the CAs and the state of the cluster.
             time.end(Part.INSTALL);
-            return RestoreResult.of(report, planned.times(time));
+            return RestoreResult.of(plan.point(), report, planned.times(time));
         }
     }
 
@@ -552,8 +552,7 @@ public final class RestoreService {
             time.assign(Part.FETCH, rebuilt.fetch());
             time.end(Part.REBUILD);
             recordRates(scope, rebuilt.snapshot().chain(), 0, time.phases());
-            return RestoreResult.of(
-                    file, plan.point().lineage(), rebuilt.snapshot(), planned.times(time));
+            return RestoreResult.of(file, plan.point(), rebuilt.snapshot(), planned.times(time));
         } finally {
             staging.removeWhenEmpty();
         }

@@ -20,7 +20,12 @@ public final class SmallEtcd {
 
     /// @param random determines the writes
     public SmallEtcd(Random random) {
-        this(new RandomHistory(random, 0, KEYS), new ArrayList<>(List.of(Instant.MIN)));
+        this(random, 0);
+    }
+
+    /// @param leases the number of leases, each of which is granted for its first put
+    public SmallEtcd(Random random, int leases) {
+        this(new RandomHistory(random, 0, KEYS, leases), new ArrayList<>(List.of(Instant.MIN)));
     }
 
     private SmallEtcd(RandomHistory history, List<Instant> times) {
@@ -78,6 +83,11 @@ public final class SmallEtcd {
     /// Returns the puts that a client can read at a revision, even if that is compacted.
     public Set<RandomHistory.Change> keysAt(long revision) {
         return history.newestPuts(revision);
+    }
+
+    /// Returns all changes, even those that are compacted.
+    public List<RandomHistory.Change> changes() {
+        return history.changes(0, revision());
     }
 
     /// Returns the changes starting at a revision.

@@ -1,8 +1,11 @@
 package dev.quorate.restore.simulation.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.tuple;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
@@ -100,13 +103,25 @@ class AcceptanceScenariosTest {
         Instant time = world.instant();
         long revision = node.revision();
         world.pass(Duration.ofMinutes(1));
+        node.archive().pollRevision();
         node.write(1);
         node.archive();
 
         assertThat(restores().revision(revision).equalsStateOf(node.etcd.data)).isTrue();
         assertThat(restores().restore(new RestoreTarget.Time(time, time.toString())).revision())
                 .isEqualTo(revision);
-        assertThat(restores().latest().revision()).isLessThan(base.compactRevision());
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(() -> restores().latest())
+                .satisfies(
+                        refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.LATEST_SUSPECT))
+                .satisfies(refusal ->
+                        assertThat(refusal.remedy().text())
+                                .contains(
+                                        "@" + node.revision(),
+                                        "for the earlier data",
+                                        "accept-loss -c payments --backup " + base.id()));
+        assertThat(restores().restore(new RestoreTarget.Newest()).revision())
+                .isEqualTo(node.revision());
         assertThat(stored().window().newest().getFirst().last()).isEqualTo(node.revision());
     }
 

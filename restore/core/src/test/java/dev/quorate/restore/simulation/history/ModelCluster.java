@@ -1,5 +1,6 @@
 package dev.quorate.restore.simulation.history;
 
+import dev.quorate.backup.snapshot.mvcc.RandomHistory;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
@@ -23,6 +24,7 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -63,6 +65,10 @@ final class ModelCluster implements Etcd, WatchClient {
 
     final List<Endpoint> snapshotSources = new ArrayList<>();
     Optional<Endpoint> watched = Optional.empty();
+
+    /// Present if the cluster has users and leases.
+    Optional<ModelAccounts> accounts = Optional.empty();
+
     boolean listsDepartedMembers;
     int failingSnapshots;
 
@@ -157,7 +163,10 @@ final class ModelCluster implements Etcd, WatchClient {
             failingSnapshots--;
             throw new IOException("No space left on device");
         }
-        var bytes = dataOf(member).snapshot();
+        SmallEtcd store = dataOf(member);
+        byte[] bytes =
+                accounts.map(model -> store.snapshot(model.records(store)))
+                        .orElseGet(store::snapshot);
         snapshotSources.add(member);
         sink.write(bytes);
         return bytes.length;
@@ -205,13 +214,22 @@ final class ModelCluster implements Etcd, WatchClient {
             return Optional.of(new Message.Changed(changes, false));
         }
 
+        private long leaseOf(SmallEtcd.Change change) {
+            return store.changes().stream()
+                    .filter(put ->
+                            put.lease() != 0 && Arrays.equals(put.encoded(), change.keyValue()))
+                    .mapToLong(RandomHistory.Change::lease)
+                    .findFirst()
+                    .orElse(0);
+        }
+
         private Change deliver(SmallEtcd.Change change) {
             var text = new String(change.keyValue(), StandardCharsets.ISO_8859_1);
             var delivered = lies.removeIf(text::contains) ? text.replace(RIGHT, WRONG) : text;
             return new Change(
                     change.deletion(),
                     change.revision(),
-                    0,
+                    leaseOf(change),
                     delivered.getBytes(StandardCharsets.ISO_8859_1));
         }
 
@@ -233,7 +251,9 @@ final class ModelCluster implements Etcd, WatchClient {
 
     @Override
     public OptionalLong grantedSeconds(Endpoint member, long lease, Duration deadline) {
-        return OptionalLong.empty();
+        return accounts.isPresent()
+                ? OptionalLong.of(ModelAccounts.ttl(lease))
+                : OptionalLong.empty();
     }
 
     @Override
@@ -243,7 +263,7 @@ final class ModelCluster implements Etcd, WatchClient {
 
     @Override
     public WatchClient.AuthState auth(Endpoint member, Duration deadline) {
-        return WatchClient.AuthState.UNKNOWN;
+        return accounts.map(ModelAccounts::status).orElse(WatchClient.AuthState.UNKNOWN);
     }
 
     @Override

@@ -45,6 +45,7 @@ final class ModelDaemon {
     private final SteppedArchiver archiver;
     private final Semaphore archiverTurn = new Semaphore(0);
     private final Semaphore testTurn = new Semaphore(0);
+    private final Thread leaseFetcher;
     private volatile Optional<Throwable> failure = Optional.empty();
 
     ModelDaemon(Node node, WriterId writer) throws Exception {
@@ -74,6 +75,7 @@ final class ModelDaemon {
                                 writer));
         node.etcd.onIdle = this::passTurn;
         Thread.ofVirtual().start(this::run);
+        leaseFetcher = Thread.ofVirtual().start(this::fetchLeases);
     }
 
     private record Members(Cluster cluster) implements WatchSources {
@@ -108,6 +110,15 @@ final class ModelDaemon {
         }
     }
 
+    /// A segment waits for the TTLs of its leases, so this thread needs no turn.
+    private void fetchLeases() {
+        try {
+            archiver.fetchLeases();
+        } catch (InterruptedException _) {
+            // The daemon has stopped.
+        }
+    }
+
     private void passTurn() {
         testTurn.release();
         archiverTurn.acquireUninterruptibly();
@@ -134,6 +145,14 @@ final class ModelDaemon {
         }
     }
 
+    void pollRevision() throws Exception {
+        archiver.poll();
+    }
+
+    void pollUsers() throws Exception {
+        archiver.pollUsers();
+    }
+
     void heartbeat() throws IOException {
         ArchiverHeartbeat.write(
                 node.cluster().state(), archiver.status(), "", node.world.instant());
@@ -154,6 +173,7 @@ final class ModelDaemon {
     void stop() throws Exception {
         archiver.stop();
         catchUp();
+        leaseFetcher.interrupt();
         ArchiverHeartbeat.writeFailure(node.cluster().state(), "", node.world.instant());
     }
 }

@@ -1,21 +1,26 @@
 package dev.quorate.restore.simulation.history;
 
 import dev.quorate.TransferListener;
+import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.BranchSelector;
 import dev.quorate.backup.history.LiveContent;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.history.UnrecordedForks;
 import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.restore.plan.LiveRevision;
 import dev.quorate.restore.plan.LogSearch;
 import dev.quorate.restore.plan.RestorableCatalog;
+import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestorePointResolver;
 import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.plan.SnapshotHistorySearch.Generation;
 import dev.quorate.restore.rebuild.RebuildOptions;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
 import dev.quorate.restore.rebuild.RestoreRepository;
@@ -118,24 +123,51 @@ record Restores(HistoryWorld world, BackupStore store, StoredHistory history) {
     }
 
     Restored restore(RestoreTarget target) throws Exception {
-        var log = log(world, store);
-        var catalog =
-                new RestorableCatalog(
-                        history.backups(), history.log(), Optional.of(history.trusted()));
+        RestorePoint point = resolver(Optional.empty()).resolve(target).orThrow();
+        boolean unconfirmed =
+                point.warnings().stream()
+                        .anyMatch(warning -> warning.contains("from the archive alone"));
+        return rebuild(point, file -> new Restored(point.revision(), keys(file), unconfirmed));
+    }
+
+    private RestorableCatalog catalog() {
+        return new RestorableCatalog(
+                history.backups(), history.log(), Optional.of(history.trusted()));
+    }
+
+    private BackupRepository repository() {
+        return world.repository(store).withIdentities(world.identities);
+    }
+
+    RestorePointResolver resolver(Optional<LiveRevision> live) {
+        ChangeLog log = log(world, store);
         var search =
                 new LogSearch(
                         (lineage, after) -> log.read(history.log(), lineage, after, world.scratch));
-        var point =
-                new RestorePointResolver(catalog, search, (_, _) -> List.of(), Optional.empty())
-                        .resolve(target)
-                        .orThrow();
+        return new RestorePointResolver(catalog(), search, this::generations, live);
+    }
+
+    private List<Generation> generations(Manifest snapshot, byte[] key) throws IOException {
+        Path path = world.scratch.newFile();
+        repository().reader().stage(snapshot, path, TransferListener.none());
+        try (var file = SnapshotFile.open(path)) {
+            return Generation.of(file.entries(), key);
+        } finally {
+            Files.delete(path);
+        }
+    }
+
+    interface Reader<T> {
+        T read(SnapshotFile file) throws IOException;
+    }
+
+    /// Builds the snapshot file of a point, and reads it.
+    <T> T rebuild(RestorePoint point, Reader<T> reader) throws Exception {
+        RestorableCatalog catalog = catalog();
         var source =
                 new RestoreRepository(
-                        world.repository(store).withIdentities(world.identities),
-                        log,
-                        history.log(),
-                        Optional.of(catalog));
-        var file = world.scratch.newFile();
+                        repository(), log(world, store), history.log(), Optional.of(catalog));
+        Path path = world.scratch.newFile();
         try (var inputs =
                 StagedInputs.fetch(source, point.chain(), world.scratch, TransferListener.none())) {
             var options =
@@ -143,24 +175,20 @@ record Restores(HistoryWorld world, BackupStore store, StoredHistory history) {
                             RevisionBump.beyond(catalog.highestRevision()),
                             false,
                             EtcdVersion.parse("3.6.14"));
-            var _ = RebuiltSnapshot.write(inputs, options, file, Trailer.APPENDED);
-            return new Restored(
-                    point.revision(),
-                    keys(file),
-                    point.warnings().stream()
-                            .anyMatch(warning -> warning.contains("from the archive alone")));
+            var _ = RebuiltSnapshot.write(inputs, options, path, Trailer.APPENDED);
+            try (var file = SnapshotFile.open(path)) {
+                return reader.read(file);
+            }
         } finally {
-            Files.deleteIfExists(file);
+            Files.deleteIfExists(path);
         }
     }
 
-    private static Set<String> keys(Path path) throws IOException {
+    static Set<String> keys(SnapshotFile file) throws IOException {
         var keys = new HashSet<String>();
-        try (var file = SnapshotFile.open(path)) {
-            for (var entry = file.entries(); entry.next(); ) {
-                if (!entry.bumpMark()) {
-                    keys.add(text(entry.encodedKeyValue()));
-                }
+        for (var entry = file.entries(); entry.next(); ) {
+            if (!entry.bumpMark()) {
+                keys.add(text(entry.encodedKeyValue()));
             }
         }
         return keys;

@@ -1,0 +1,179 @@
+package dev.quorate.restore.plan;
+
+import dev.quorate.Text;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.Manifest.Auth;
+import dev.quorate.backup.log.LogCatalog.Entry;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/// Compares the users and roles of a chain's snapshot with those of the target.
+///
+/// Each snapshot and each segment records etcd's auth revision, so a change lies between two such
+/// sightings. The snapshot's users are those of the target if they were seen on both sides of it.
+///
+/// A revision lasts until the next one, and has the users of its last moment. That makes the last
+/// revision the same target as `--latest`, and the one before a deletion the same as
+/// `--before-delete`.
+record UserEvidence(
+        RestorableCatalog catalog, LogSearch log, RestoreTarget target, RestoreChain chain) {
+    /// Orders the states of one lineage. Enabling authentication keeps the auth revision, and
+    /// disabling it raises the revision (`server/auth/store.go`).
+    static final Comparator<Auth> ORDER =
+            Comparator.comparingLong(Auth::revision).thenComparing(Auth::enabled);
+
+    /// A segment has the result of the archiver's last poll, and it polls every 30 seconds.
+    private static final Duration POLL_AGE_MAX = Duration.ofMinutes(1);
+
+    /// The users and roles of the cluster at some moment between two times.
+    ///
+    /// @param revision the cluster's revision at that moment, or a later one
+    private record Sighting(Auth auth, long revision, Instant notBefore, Instant notAfter) {}
+
+    RestoredUsers compare() throws IOException {
+        if (target instanceof RestoreTarget.Snapshot || target instanceof RestoreTarget.File) {
+            return new RestoredUsers(Optional.empty(), false, notes());
+        }
+        List<Sighting> sightings = sightings();
+        if (chain.startsAfter(target.time())) {
+            Optional<String> newer = newerThanTarget(sightings);
+            return new RestoredUsers(newer, newer.isPresent(), notes());
+        }
+        return new RestoredUsers(olderThanTarget(sightings), false, notes());
+    }
+
+    private Manifest base() {
+        return chain.base().manifest();
+    }
+
+    private List<Sighting> sightings() {
+        var sightings = new ArrayList<Sighting>();
+        for (Manifest snapshot : snapshots()) {
+            Instant at = snapshot.takenAt();
+            sightings.add(new Sighting(snapshot.auth(), snapshot.revision(), at, at));
+        }
+        for (Entry entry : catalog.segments(chain.lineage())) {
+            var seen = entry.segment().auth();
+            Instant at = entry.segment().notAfter();
+            if (seen.revision() >= 0) {
+                var auth = new Auth(seen.enabled(), seen.revision());
+                sightings.add(new Sighting(auth, entry.last(), at.minus(POLL_AGE_MAX), at));
+            }
+        }
+        return sightings;
+    }
+
+    /// Includes corrupt snapshots, because their manifests are signed.
+    private List<Manifest> snapshots() {
+        return catalog.backups().backups().stream()
+                .filter(backup -> backup.lineage().equals(chain.lineage()))
+                .filter(catalog::signedByTrusted)
+                .map(Backup::manifest)
+                .toList();
+    }
+
+    private Optional<String> newerThanTarget(List<Sighting> sightings) {
+        boolean neverChanged = base().auth().revision() <= 1 && !base().auth().enabled();
+        boolean seenBefore =
+                sightings.stream()
+                        .filter(seen -> seen.auth().equals(base().auth()))
+                        .anyMatch(this::isBeforeTarget);
+        if (neverChanged || seenBefore) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "users and roles may be newer than the target: the first backup that reaches it has those of %s"
+                        .formatted(Text.time(base().takenAt())));
+    }
+
+    private boolean isBeforeTarget(Sighting seen) {
+        return seen.revision() <= chain.revision() && !seen.notAfter().isAfter(target.time());
+    }
+
+    private Optional<String> olderThanTarget(List<Sighting> sightings) throws IOException {
+        Optional<Sighting> changed =
+                sightings.stream()
+                        .filter(seen -> ORDER.compare(seen.auth(), base().auth()) > 0)
+                        .min(Comparator.comparing(Sighting::notAfter));
+        if (changed.isEmpty() && !awaitsSnapshot()) {
+            return Optional.empty();
+        }
+        Instant end = endOfTarget();
+        boolean seenAfter =
+                sightings.stream()
+                        .filter(seen -> seen.auth().equals(base().auth()))
+                        .anyMatch(seen -> !seen.notBefore().isBefore(end));
+        if (seenAfter) {
+            return Optional.empty();
+        }
+        boolean certain = changed.filter(this::isBeforeTarget).isPresent();
+        String loss =
+                "users and roles %s older than the target: they are restored as of %s, and changed %s"
+                        .formatted(
+                                certain ? "are" : "may be",
+                                Text.time(base().takenAt()),
+                                changed.map(seen -> "by " + Text.time(seen.notAfter()))
+                                        .orElse("after the last backup"));
+        if (!base().auth().enabled() && sightings.stream().anyMatch(this::isEnabledLater)) {
+            loss += "; authentication is off in the restored data";
+        }
+        return Optional.of(loss);
+    }
+
+    private boolean isEnabledLater(Sighting seen) {
+        return seen.auth().enabled() && ORDER.compare(seen.auth(), base().auth()) > 0;
+    }
+
+    /// Returns whether the archiver has seen a change that is in no object of the store. Without a
+    /// write to a key, there is no segment that could record it.
+    private boolean awaitsSnapshot() {
+        Optional<Instant> seen = catalog.unstored().usersChangedBy();
+        return seen.isPresent()
+                && catalog.isCurrent(chain.lineage())
+                && snapshots().stream().noneMatch(later -> later.takenAt().isAfter(seen.get()));
+    }
+
+    /// Returns the target's time, or else a time by which its revision had ended.
+    private Instant endOfTarget() throws IOException {
+        if (target instanceof RestoreTarget.Time time) {
+            return time.at();
+        }
+        Instant bySnapshot =
+                snapshots().stream()
+                        .filter(snapshot -> snapshot.revision() > chain.revision())
+                        .map(Manifest::takenAt)
+                        .min(Comparator.naturalOrder())
+                        .orElse(Instant.MAX);
+        if (catalog.following(chain.lineage(), chain.revision()).isEmpty()) {
+            return bySnapshot;
+        }
+        return log.revisionTime(chain.lineage(), chain.revision() + 1)
+                .map(RevisionTime::notAfter)
+                .filter(bySnapshot::isAfter)
+                .orElse(bySnapshot);
+    }
+
+    private List<String> notes() {
+        var notes = new ArrayList<String>();
+        if (base().auth().enabled()) {
+            notes.add(
+                    "Authentication is enabled. Users and passwords are restored from the"
+                            + " snapshot.");
+        }
+        // etcd 3.4 does not report its auth revision.
+        if (!chain.segments().isEmpty()
+                && chain.segments().getLast().segment().auth().revision() < 0) {
+            notes.add(
+                    "Users, roles and the authentication setting are restored from the snapshot. It"
+                            + " is unknown whether they changed later.");
+        }
+        return notes;
+    }
+}
