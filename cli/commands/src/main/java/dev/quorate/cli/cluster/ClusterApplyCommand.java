@@ -133,8 +133,13 @@ public final class ClusterApplyCommand extends ChangeCommand {
             services().changes().tryNewStores(plan, /* dryRun= */ true, terminal());
             terminal().warnOfWeakening(cluster.name(), weakenings(plan));
         }
+        int code;
         try {
-            execute(override.applyTo(plan), prompt("Apply"), subject(cluster) + " reconciled");
+            code =
+                    execute(
+                            override.applyTo(plan),
+                            prompt("Apply"),
+                            subject(cluster) + " reconciled");
         } catch (OperatorException failed) {
             // Old members are stopped first, even if the cluster cannot be repaired.
             if (failed.failure() != Failure.INTERRUPTED
@@ -151,7 +156,7 @@ public final class ClusterApplyCommand extends ChangeCommand {
         printDrift(terminal(), cluster.name(), drift);
         var hookFailed = EndpointsHook.failure(cluster.spec(), cluster.state()).isPresent();
         return (drift.isEmpty() && complete && !hookFailed && settled) || change.dryRun
-                ? ExitCode.DONE
+                ? code
                 : ExitCode.WARNINGS;
     }
 
