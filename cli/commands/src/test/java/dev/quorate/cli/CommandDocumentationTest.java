@@ -79,7 +79,10 @@ class CommandDocumentationTest {
     @MethodSource("pages")
     void takesTrustIfItReadsAStore(HelpPage page) {
         var command = page.command();
-        if (command.findOption("--store") != null
+        String writers = "backup (now|prune|import|hold|release|choose-branch)";
+        if (HelpLayout.name(command).matches(writers)) {
+            assertThat(command.findOption("--trust")).isNull();
+        } else if (command.findOption("--store") != null
                 && !command.name().matches("create|runbook|doctor|demo|signing-key")) {
             assertThat(command.findOption("--trust")).isNotNull();
         }

@@ -96,7 +96,7 @@ class PublicContractTest {
         "--version cluster upgrade 3.6.16 -c prod --yes, takes no command",
         "--version 3.6.16, takes no command",
         "cluster pause -c dev --reason x --wait, Unknown option: '--wait'",
-        "backup now -c dev --trust x, --trust cannot be used here",
+        "backup now -c dev --trust x, Unknown options: '--trust'",
         "backup prune -c dev --timeout 5m, --timeout requires --wait",
         "member restart -c dev --reason x, --reason requires --override",
         "backup show latest --manifest --top 5, --top cannot be used with --manifest",

@@ -234,6 +234,8 @@ class SecondaryStoreIT {
                 .untilAsserted(() ->
                         assertThat(cluster.run("backup list -c prod" + there).expect(0).out())
                                 .doesNotContain(imported));
+        assertThat(cluster.run("cluster history -c prod -o wide").expect(0).out())
+                .containsPattern("backup-prune: remove 1 backup.* daemon ");
     }
 
     @Test

@@ -22,7 +22,7 @@ import java.util.List;
                 + " command again to change the choice."
         },
         footer = {"  quorate backup choose-branch 5c1e0f3a9b7d2468-3fa41c07 -c prod"})
-public final class BackupChooseBranchCommand extends RepositoryCommand {
+public final class BackupChooseBranchCommand extends RepositoryChangeCommand {
     @Parameters(paramLabel = "BRANCH", description = "Branch ID, as backup status shows it.")
     private String branch = "";
 

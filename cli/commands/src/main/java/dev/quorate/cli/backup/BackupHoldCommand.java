@@ -21,7 +21,7 @@ import java.io.IOException;
             "  quorate backup hold 20260102T0304 -c prod",
             "  quorate backup hold 20260102T0304 -c prod --reason 'before the migration'"
         })
-public final class BackupHoldCommand extends RepositoryCommand {
+public final class BackupHoldCommand extends RepositoryChangeCommand {
     @Parameters(paramLabel = "ID", description = ID_HELP)
     private String id = "";
 

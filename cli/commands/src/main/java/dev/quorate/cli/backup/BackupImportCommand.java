@@ -27,7 +27,7 @@ import java.nio.file.Path;
             "  quorate backup import snapshot.db -c prod",
             "  quorate backup import etcd-snapshot-node1-1767323045.zip -c prod"
         })
-public final class BackupImportCommand extends RepositoryCommand {
+public final class BackupImportCommand extends RepositoryChangeCommand {
     @Parameters(paramLabel = "FILE", description = "A file that quorate snapshot verify accepts.")
     private Path file = Path.of("");
 

@@ -26,7 +26,7 @@ import java.io.IOException;
                 + " store."
         },
         footer = {"  quorate backup now", "  quorate backup now -c prod --store /mnt/offsite"})
-public final class BackupNowCommand extends RepositoryCommand {
+public final class BackupNowCommand extends RepositoryChangeCommand {
     @Mixin private WaitOptions waiting;
 
     @Mixin private NoEncryptionOption noEncryption;

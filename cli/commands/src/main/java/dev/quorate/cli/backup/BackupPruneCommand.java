@@ -37,7 +37,7 @@ import java.util.stream.Stream;
             "  quorate backup prune -c prod --dry-run",
             "  quorate backup prune -c prod --keep 7 --window 14d"
         })
-public final class BackupPruneCommand extends RepositoryCommand {
+public final class BackupPruneCommand extends RepositoryChangeCommand {
     @Option(
             names = "--keep",
             paramLabel = "N",

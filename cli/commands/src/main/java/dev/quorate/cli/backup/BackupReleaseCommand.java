@@ -17,7 +17,7 @@ import java.io.IOException;
             "  quorate backup release 20260102T0304 -c prod",
             "  quorate backup release 20260102T0304 -c prod --store s3://etcd-backups"
         })
-public final class BackupReleaseCommand extends RepositoryCommand {
+public final class BackupReleaseCommand extends RepositoryChangeCommand {
     @Parameters(paramLabel = "ID", description = ID_HELP)
     private String id = "";
 

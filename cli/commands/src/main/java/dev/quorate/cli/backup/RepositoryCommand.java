@@ -1,30 +1,16 @@
 package dev.quorate.cli.backup;
 
-import dev.quorate.Remedy;
-import dev.quorate.Subcommand;
 import dev.quorate.app.backup.BackupScope;
-import dev.quorate.app.backup.StoreChoice;
-import dev.quorate.backup.catalog.Backup;
-import dev.quorate.backup.catalog.UnreadObjects;
-import dev.quorate.backup.history.HistoryLedger;
-import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.option.ClusterOption;
-import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 
 import picocli.CommandLine.Mixin;
 
 import java.io.IOException;
 
-/// The base class of commands that work on the backup repository of one cluster.
-abstract class RepositoryCommand extends BaseCommand {
-    static final String ID_HELP = "Backup ID, a unique prefix of it, or latest.";
-
-    @Mixin ClusterOption option;
-    @Mixin StoreOptions store;
+/// The base class of commands that read a repository, which may be that of a cluster outside the
+/// state directory.
+abstract class RepositoryCommand extends StoreCommand {
     @Mixin TrustOption trust;
-    @Mixin OutputOptions output;
 
     /// Opens the repository of any cluster, including one that exists only in the store.
     final BackupScope openForReading() throws IOException {
@@ -36,54 +22,5 @@ abstract class RepositoryCommand extends BaseCommand {
     /// Opens the repository for a service that refuses to work without a trusted key.
     final BackupScope openTrusted() throws IOException {
         return trust.open(services().repositories(), option.name, store.choice(spec.commandLine()));
-    }
-
-    /// Opens the repository of a cluster in the state directory.
-    final BackupScope.Writable openForWriting() throws IOException {
-        if (trust.isGiven()) {
-            throw usageError(
-                    "--trust cannot be used here: a command that changes the store trusts only the"
-                            + " cluster's own key");
-        }
-        return services()
-                .repositories()
-                .openForWriting(
-                        option.required(),
-                        store.addressForWriting(spec.commandLine())
-                                .map(StoreChoice::of)
-                                .orElse(StoreChoice.CONFIGURED));
-    }
-
-    /// Suggests a command for the same store.
-    final void suggest(Remedy command) {
-        terminal().next(forSameStore(command));
-    }
-
-    /// Suggests a restore of a backup. The plan prints the complete command, with a destination.
-    final void suggestRestore(String cluster, String id) {
-        suggest(Subcommand.RESTORE_PLAN.on(cluster).with("--to-backup", id));
-    }
-
-    /// Suggests accepting a suspect backup, if that is possible. A lost history is better restored.
-    final void suggestAcceptance(BackupScope scope, Backup backup) throws IOException {
-        if (!scope.isConfiguredStore()) {
-            return;
-        }
-        if (backup.lostHistory()) {
-            terminal()
-                    .next(
-                            HistoryLedger.restoreAfterLoss(scope.cluster().orElseThrow())
-                                    .or(backup.acceptLoss()));
-        } else {
-            backup.acceptLoss().ifAny().ifPresent(terminal()::next);
-        }
-    }
-
-    /// Warns that the result lacks objects that the store did not return.
-    final void warnOf(UnreadObjects unread) {
-        if (unread.any()) {
-            terminal().warning("the result is incomplete: " + unread.text());
-            terminal().next(unread.remedy());
-        }
     }
 }

@@ -30,11 +30,6 @@ public final class TrustOption {
         ofKit = List.of(fingerprint);
     }
 
-    /// Returns whether the command line has the option. A kit does not count.
-    public boolean isGiven() {
-        return !fingerprints.isEmpty();
-    }
-
     public List<String> fingerprints() {
         return Stream.concat(fingerprints.stream(), ofKit.stream()).distinct().toList();
     }
