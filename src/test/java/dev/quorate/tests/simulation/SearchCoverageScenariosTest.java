@@ -103,7 +103,7 @@ class SearchCoverageScenariosTest {
         Story.play(story -> {
             story.backUp();
 
-            CommandRun refused = story.run("restore plan --before-delete none").expect(8);
+            CommandRun refused = story.run("restore plan --before-delete none").expect(5);
 
             assertThat(refused.err())
                     .containsIgnoringWhitespaces(

@@ -235,7 +235,7 @@ class PointInTimeIT {
         assertThat(plan.path("explanation").toString())
                 .contains("revision %d".formatted(deletedAt));
         assertThat(RestoreFixture.pairs(file, 0)).anyMatch(pair -> pair.startsWith("Y29uZmln="));
-        restore(bench, "plan", "--before-delete", "never", "--as", "x", "--local", "1").expect(8);
+        restore(bench, "plan", "--before-delete", "never", "--as", "x", "--local", "1").expect(5);
     }
 
     @Test

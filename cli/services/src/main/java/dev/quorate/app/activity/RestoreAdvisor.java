@@ -343,8 +343,8 @@ final class RestoreAdvisor {
                 // Users and roles can change within a revision, so a revision cannot replace a
                 // time.
                 List<String> option =
-                        target instanceof RestoreTarget.Time time
-                                ? List.of("--to-time", Text.exactTime(time.at()))
+                        target instanceof RestoreTarget.Time
+                                ? List.of("--to-time", Text.exactTime(target.time()))
                                 : revision(point);
                 if (cluster.spec().onServers()) {
                     addPlanCommand("whole cluster", option);

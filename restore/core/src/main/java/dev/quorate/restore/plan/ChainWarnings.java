@@ -35,12 +35,12 @@ final class ChainWarnings {
 
         rolledBack(catalog, chain, warnings);
         incompleteCopy(catalog, chain, warnings);
-        if (catalog.unstored().segments() > 0) {
+        if (catalog.pendingSegments() > 0) {
             warnings.add(
                     "%s not been uploaded from the daemon's machine and will not be restored. The daemon uploads them while it runs."
                             .formatted(
                                     Text.count(
-                                            catalog.unstored().segments(),
+                                            catalog.pendingSegments(),
                                             "archive segment has",
                                             "archive segments have")));
         }

@@ -49,6 +49,9 @@ record DeleteSearch(
     record Undetermined(String why, Optional<NearestPoint> before, Optional<NearestPoint> after)
             implements Answer {}
 
+    /// No backup has the key, so its name is probably mistyped.
+    record UnknownKey() implements Answer {}
+
     /// Returns the last deletion, or why it cannot be determined.
     ///
     /// @param until ignores deletions after this time
@@ -62,6 +65,7 @@ record DeleteSearch(
                         catalog.trusted().orElseThrow(),
                         Instant.now());
 
+        boolean known = until.isBefore(Instant.MAX);
         // The lineages of a cluster that has lost its history count only if there are no others.
         for (var lineage : catalog.withoutLost(lineagesStartedBy(until))) {
             var history =
@@ -75,12 +79,14 @@ record DeleteSearch(
                 }
                 continue;
             }
-            var answer = new LineageSearch(history.get(), key, until).findLast();
+            var search = new LineageSearch(history.get(), key, until);
+            var answer = search.findLast();
             if (answer.isPresent()) {
                 return answer;
             }
+            known = known || search.hasKey();
         }
-        return Optional.empty();
+        return known ? Optional.empty() : Optional.of(new UnknownKey());
     }
 
     private Undetermined unusableLineage(LineageId lineage) {
@@ -144,6 +150,14 @@ record DeleteSearch(
                 }
             }
             return Optional.empty();
+        }
+
+        /// Returns whether the lineage has the key, after [#findLast] has found no deletion. A key
+        /// that the search has not seen can only be older than the first snapshot.
+        boolean hasKey() throws IOException, InterruptedException {
+            return lastSeen > 0
+                    || snapshots.isEmpty()
+                    || !generationsIn(snapshots.getFirst()).isEmpty();
         }
 
         private Optional<Answer> searchArchive(TimelinePart.Logged part) throws IOException {

@@ -55,8 +55,8 @@ public sealed interface Resolution {
                         .withRemedy(unread.remedy().then(remedy()));
             }
             int waiting =
-                    CAUSED_BY_ABSENCE.contains(code) || code == ErrorCode.NO_SUCH_DELETE
-                            ? catalog.unstored().segments()
+                    CAUSED_BY_ABSENCE.contains(code) || foundNoDeletion()
+                            ? catalog.pendingSegments()
                             : 0;
             return code.error(
                             waiting == 0
@@ -77,6 +77,10 @@ public sealed interface Resolution {
                                                                     + " pending segments"))
                                             .then(remedy()))
                     .as(failure);
+        }
+
+        private boolean foundNoDeletion() {
+            return code == ErrorCode.NO_SUCH_DELETE || code == ErrorCode.NO_SUCH_KEY;
         }
 
         private Remedy remedy() {
@@ -105,7 +109,7 @@ public sealed interface Resolution {
                                                 before.orElseThrow().asTarget(several))
                                         .comment("for the last deletion that the backups have"));
             }
-            if (code == ErrorCode.NO_SUCH_DELETE) {
+            if (foundNoDeletion()) {
                 return Subcommand.BACKUP_LOG
                         .on(catalog.backups().cluster())
                         .with("--deleted", "")

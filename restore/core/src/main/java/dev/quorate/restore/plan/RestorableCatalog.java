@@ -29,25 +29,27 @@ import java.util.stream.Stream;
 /// @param log empty if no key is trusted
 /// @param trusted the trusted signing key, if any
 /// @param highest the newest backup and revision that this manager has uploaded
+/// @param pendingSegments the number of local segments that are not uploaded yet
 public record RestorableCatalog(
         Catalog backups,
         LogCatalog log,
         Optional<VerifyingKey> trusted,
         HighWatermark highest,
-        UnstoredChanges unstored) {
+        int pendingSegments) {
     /// Creates a catalog without any local knowledge of the backup store.
     public RestorableCatalog(Catalog backups, LogCatalog log, Optional<VerifyingKey> trusted) {
-        this(backups, log, trusted, HighWatermark.NONE, UnstoredChanges.NONE);
+        this(backups, log, trusted, HighWatermark.NONE, 0);
     }
 
     /// Returns a copy with another archive catalog.
     public RestorableCatalog withLog(LogCatalog other) {
-        return new RestorableCatalog(backups, other, trusted, highest, unstored);
+        return new RestorableCatalog(backups, other, trusted, highest, pendingSegments);
     }
 
     /// Returns a copy without the given backup.
     public RestorableCatalog without(Backup backup) {
-        return new RestorableCatalog(backups.without(backup), log, trusted, highest, unstored);
+        return new RestorableCatalog(
+                backups.without(backup), log, trusted, highest, pendingSegments);
     }
 
     /// Returns a copy with only the backups that have the users and roles of the given one.
@@ -56,7 +58,7 @@ public record RestorableCatalog(
                 backups.backups().stream()
                         .filter(other -> other.manifest().auth().equals(base.manifest().auth()))
                         .toList();
-        return new RestorableCatalog(backups.keeping(same), log, trusted, highest, unstored);
+        return new RestorableCatalog(backups.keeping(same), log, trusted, highest, pendingSegments);
     }
 
     /// Returns the objects that this catalog lacks because the store did not return them.

@@ -166,7 +166,7 @@ public record RestorePointResolver(
         var later = new UnreachableRevisions(catalog, newest).describe();
         if (later.isEmpty()
                 && target instanceof RestoreTarget.Latest
-                && catalog.unstored().segments() > 0) {
+                && catalog.pendingSegments() > 0) {
             return new Unreachable(
                     Failure.MISMATCH,
                     ErrorCode.LATEST_NOT_RESTORABLE,
@@ -330,11 +330,9 @@ public record RestorePointResolver(
         var found =
                 new DeleteSearch(catalog, log, bases).find(target.key(), limit.orElse(Instant.MAX));
         var until = limit.map(time -> " before " + Text.exactTime(time)).orElse("");
+        String unsearched =
+                isOutrun(target) ? "; the running cluster's later changes were not searched" : "";
         if (found.isEmpty()) {
-            String unsearched =
-                    isOutrun(target)
-                            ? "; the running cluster's later changes were not searched"
-                            : "";
             return new Unreachable(
                     Failure.TARGET_UNREACHABLE,
                     ErrorCode.NO_SUCH_DELETE,
@@ -345,6 +343,15 @@ public record RestorePointResolver(
                     Optional.empty());
         }
         return switch (found.get()) {
+            case DeleteSearch.UnknownKey _ ->
+                    new Unreachable(
+                            Failure.NOT_FOUND,
+                            ErrorCode.NO_SUCH_KEY,
+                            "key '%s' does not exist in the backups%s"
+                                    .formatted(KeyText.of(target.key()), unsearched),
+                            catalog,
+                            Optional.empty(),
+                            Optional.empty());
             case Undetermined(var why, var before, var after) ->
                     new Unreachable(
                             Failure.TARGET_UNREACHABLE,

@@ -1,6 +1,7 @@
 package dev.quorate.restore.plan;
 
 import dev.quorate.Text;
+import dev.quorate.backup.catalog.AuthChange;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.Manifest.Auth;
@@ -16,8 +17,9 @@ import java.util.Optional;
 
 /// Compares the users and roles of a chain's snapshot with those of the target.
 ///
-/// Each snapshot and each segment records etcd's auth revision, so a change lies between two such
-/// sightings. The snapshot's users are those of the target if they were seen on both sides of it.
+/// Snapshots, segments and [AuthChange] records have etcd's auth revision, so a change lies between
+/// two such sightings. The snapshot's users are those of the target if they were seen on both sides
+/// of it.
 ///
 /// A revision lasts until the next one, and has the users of its last moment. That makes the last
 /// revision the same target as `--latest`, and the one before a deletion the same as
@@ -35,7 +37,11 @@ record UserEvidence(
     /// The users and roles of the cluster at some moment between two times.
     ///
     /// @param revision the cluster's revision at that moment, or a later one
-    private record Sighting(Auth auth, long revision, Instant notBefore, Instant notAfter) {}
+    private record Sighting(Auth auth, long revision, Instant notBefore, Instant notAfter) {
+        static Sighting at(Instant time, Auth auth, long revision) {
+            return new Sighting(auth, revision, time, time);
+        }
+    }
 
     RestoredUsers compare() throws IOException {
         if (target instanceof RestoreTarget.Snapshot || target instanceof RestoreTarget.File) {
@@ -56,8 +62,7 @@ record UserEvidence(
     private List<Sighting> sightings() {
         var sightings = new ArrayList<Sighting>();
         for (Manifest snapshot : snapshots()) {
-            Instant at = snapshot.takenAt();
-            sightings.add(new Sighting(snapshot.auth(), snapshot.revision(), at, at));
+            sightings.add(Sighting.at(snapshot.takenAt(), snapshot.auth(), snapshot.revision()));
         }
         for (Entry entry : catalog.segments(chain.lineage())) {
             var seen = entry.segment().auth();
@@ -65,6 +70,16 @@ record UserEvidence(
             if (seen.revision() >= 0) {
                 var auth = new Auth(seen.enabled(), seen.revision());
                 sightings.add(new Sighting(auth, entry.last(), at.minus(POLL_AGE_MAX), at));
+            }
+        }
+        for (AuthChange change : catalog.log().authChanges()) {
+            if (change.lineage().equals(chain.lineage())) {
+                sightings.add(Sighting.at(change.seenAt(), change.auth(), change.revision()));
+                change.before()
+                        .ifPresent(before ->
+                                sightings.add(
+                                        Sighting.at(
+                                                before.at(), before.auth(), change.revision())));
             }
         }
         return sightings;
@@ -102,7 +117,7 @@ record UserEvidence(
                 sightings.stream()
                         .filter(seen -> ORDER.compare(seen.auth(), base().auth()) > 0)
                         .min(Comparator.comparing(Sighting::notAfter));
-        if (changed.isEmpty() && !awaitsSnapshot()) {
+        if (changed.isEmpty()) {
             return Optional.empty();
         }
         Instant end = endOfTarget();
@@ -113,14 +128,13 @@ record UserEvidence(
         if (seenAfter) {
             return Optional.empty();
         }
-        boolean certain = changed.filter(this::isBeforeTarget).isPresent();
+        boolean certain = isBeforeTarget(changed.get());
         String loss =
-                "users and roles %s older than the target: they are restored as of %s, and changed %s"
+                "users and roles %s older than the target: they are restored as of %s, and had changed by %s"
                         .formatted(
                                 certain ? "are" : "may be",
                                 Text.time(base().takenAt()),
-                                changed.map(seen -> "by " + Text.time(seen.notAfter()))
-                                        .orElse("after the last backup"));
+                                Text.time(changed.get().notAfter()));
         if (!base().auth().enabled() && sightings.stream().anyMatch(this::isEnabledLater)) {
             loss += "; authentication is off in the restored data";
         }
@@ -131,19 +145,10 @@ record UserEvidence(
         return seen.auth().enabled() && ORDER.compare(seen.auth(), base().auth()) > 0;
     }
 
-    /// Returns whether the archiver has seen a change that is in no object of the store. Without a
-    /// write to a key, there is no segment that could record it.
-    private boolean awaitsSnapshot() {
-        Optional<Instant> seen = catalog.unstored().usersChangedBy();
-        return seen.isPresent()
-                && catalog.isCurrent(chain.lineage())
-                && snapshots().stream().noneMatch(later -> later.takenAt().isAfter(seen.get()));
-    }
-
     /// Returns the target's time, or else a time by which its revision had ended.
     private Instant endOfTarget() throws IOException {
-        if (target instanceof RestoreTarget.Time time) {
-            return time.at();
+        if (target instanceof RestoreTarget.Time) {
+            return target.time();
         }
         Instant bySnapshot =
                 snapshots().stream()

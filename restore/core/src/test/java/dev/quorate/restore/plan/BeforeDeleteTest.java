@@ -282,7 +282,11 @@ class BeforeDeleteTest {
 
         var refused = unreachable(beforeDelete(Optional.empty()));
 
-        assertThat(refused.code()).isEqualTo(ErrorCode.NO_SUCH_DELETE);
+        var existing =
+                new RestoreTarget.BeforeDelete(
+                        "key-33".getBytes(StandardCharsets.UTF_8), Optional.empty());
+        assertThat(unreachable(existing).code()).isEqualTo(ErrorCode.NO_SUCH_DELETE);
+        assertThat(refused.code()).isEqualTo(ErrorCode.NO_SUCH_KEY);
         assertThat(refused.problem()).contains("config");
     }
 }

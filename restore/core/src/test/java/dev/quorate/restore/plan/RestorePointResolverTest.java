@@ -127,7 +127,7 @@ class RestorePointResolverTest {
                                 UnreadObjects.NONE),
                         trust,
                         highest,
-                        new UnstoredChanges(waiting, Optional.empty())),
+                        waiting),
                 new LogSearch((_, _) -> {
                     throw new AssertionError("there is no log");
                 }),

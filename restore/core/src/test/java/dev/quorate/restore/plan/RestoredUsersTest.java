@@ -6,8 +6,9 @@ import static dev.quorate.restore.plan.TestRepository.received;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.backup.catalog.AuthChange;
 import dev.quorate.backup.catalog.Backup;
-import dev.quorate.backup.verify.HighWatermark;
+import dev.quorate.backup.catalog.Manifest;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -15,7 +16,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -111,22 +111,28 @@ class RestoredUsersTest {
     }
 
     @Test
-    void changeThatWaitsForItsSnapshotIsALoss() throws Exception {
+    void recordShowsAChangeThatNoSegmentOrSnapshotHas() throws Exception {
         stored.base(10);
-        RestorableCatalog all = stored.restorableCatalog();
+        var before = new AuthChange.Before(new Manifest.Auth(true, 3), received(20));
+        stored.log()
+                .record(
+                        new AuthChange(
+                                LINEAGE,
+                                new Manifest.Auth(true, 4),
+                                10,
+                                received(23),
+                                Optional.of(before)),
+                        stored.key);
+        RestorePointResolver resolver =
+                stored.resolver(Optional.of(new LiveRevision(10, true, received(30))));
 
-        assertThat(lossOfLatest(all, received(20)).orElseThrow())
-                .contains("changed after the last backup");
-        assertThat(lossOfLatest(all, received(9))).as("a snapshot has followed").isEmpty();
-    }
+        RestorePoint earlier = resolver.resolve(new RestoreTarget.Time(received(19), "")).orThrow();
+        RestorePoint between = resolver.resolve(new RestoreTarget.Time(received(21), "")).orThrow();
 
-    private Optional<String> lossOfLatest(RestorableCatalog all, Instant changedBy)
-            throws Exception {
-        var unstored = new UnstoredChanges(0, Optional.of(changedBy));
-        var catalog =
-                new RestorableCatalog(
-                        all.backups(), all.log(), all.trusted(), HighWatermark.NONE, unstored);
-        return resolver(catalog).resolve(new RestoreTarget.Latest()).orThrow().users().loss();
+        assertThat(earlier.users().loss()).isEmpty();
+        assertThat(between.users().loss().orElseThrow()).contains("may be older");
+        assertThat(point(new RestoreTarget.Latest()).users().loss().orElseThrow())
+                .contains("are older");
     }
 
     @Test

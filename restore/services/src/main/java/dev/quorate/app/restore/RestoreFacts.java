@@ -21,7 +21,6 @@ import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCursor;
 import dev.quorate.backup.repository.Successions.Replacement;
 import dev.quorate.backup.snapshot.SnapshotFile;
-import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.manager.control.Cluster;
@@ -31,7 +30,6 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.kubernetes.ObjectDeletionSearch;
 import dev.quorate.restore.plan.LiveRevision;
@@ -45,7 +43,6 @@ import dev.quorate.restore.plan.RestorePointResolver;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.SnapshotHistorySearch;
 import dev.quorate.restore.plan.SnapshotHistorySearch.Generation;
-import dev.quorate.restore.plan.UnstoredChanges;
 import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.restore.rebuild.StagedInputs;
 
@@ -158,7 +155,7 @@ public final class RestoreFacts implements SnapshotHistorySearch {
                         history.log(),
                         Optional.of(key),
                         highest.within(history, all),
-                        unstored(scope, certain)),
+                        certain ? 0 : pendingSegments(scope)),
                 log,
                 live,
                 replaced);
@@ -196,19 +193,12 @@ public final class RestoreFacts implements SnapshotHistorySearch {
         return branch.cluster().get();
     }
 
-    /// @param hasQuorum whether the cluster is running. Some segments then always wait for their
-    ///   upload, so they are not counted.
-    private static UnstoredChanges unstored(BackupScope scope, boolean hasQuorum)
-            throws IOException {
-        if (scope.cluster().isEmpty()) {
-            return UnstoredChanges.NONE;
-        }
-        StoredClusterState state = scope.cluster().get().state();
-        return new UnstoredChanges(
-                hasQuorum ? 0 : SpoolState.ofAnyMachine(state).segments(),
-                ArchiverHeartbeat.read(state)
-                        .filter(ArchiverHeartbeat::usersChanged)
-                        .map(ArchiverHeartbeat::at));
+    /// Counts the segments that wait for their upload. The result is 0 while the cluster has
+    /// quorum, because there are always some.
+    private static int pendingSegments(BackupScope scope) throws IOException {
+        return scope.cluster().isEmpty()
+                ? 0
+                : SpoolState.ofAnyMachine(scope.cluster().get().state()).segments();
     }
 
     /// Queries the cluster's revision.
