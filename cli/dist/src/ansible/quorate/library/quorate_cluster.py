@@ -87,6 +87,11 @@ class Cluster:
     def new_kit_is_complete(self):
         return "\n# fingerprint: " in (read(self.new_kit) or "")
 
+    def plan(self, *arguments):
+        """Returns the dry run of change(). Without the kit that change() adds, a new bucket would be refused."""
+        kit = [] if self.kit() else [f"--recovery-kit={self.module.tmpdir}/{self.name}.kit"]
+        return self.quorate.plan(*arguments, *kit)
+
     def change(self, *arguments):
         """Runs a command unless this is check mode. The command writes the kit if the cluster has none."""
         if self.module.check_mode:
@@ -129,7 +134,7 @@ class Cluster:
         if self.state() is None:
             self.change(*command)
             return True
-        changes = self.quorate.plan(*command)["changes"]
+        changes = self.plan(*command)["changes"]
         self.output += map(describe, changes)
         lacks_kit = not self.kit()
         if lacks_kit:
@@ -171,7 +176,7 @@ class Cluster:
         verb = "apply" if self.state() == "ACTIVE" else "create"
         command = ["cluster", verb, "--cluster=" + self.name, "--file=" + self.write_spec()]
         if verb == "apply":
-            plan = self.quorate.plan(*command)
+            plan = self.plan(*command)
             if not plan["changes"] and self.kit():
                 if steps(plan):
                     self.module.warn(f"{self.describe_drift(plan)}. {self.drift_remedy()}")

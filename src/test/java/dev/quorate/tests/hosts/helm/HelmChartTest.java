@@ -50,6 +50,10 @@ class HelmChartTest {
                     backup: {store: "s3://etcd-backups", encryption: {enabled: false}}
                 """);
         Files.writeString(
+                directory.resolve("undecided"),
+                Files.readString(directory.resolve("endpoints"))
+                        .replace(", encryption: {enabled: false}", ""));
+        Files.writeString(
                 directory.resolve("controlPlane"),
                 """
                 mode: controlPlane
@@ -278,12 +282,11 @@ class HelmChartTest {
     @Test
     void warnsOfAMissingChoiceOfEncryptionWithAnExistingKey() {
         String install =
-                "helm install prod $CHART --dry-run=client -f endpoints --set"
-                        + " signingKey.existingSecret=key";
+                "helm install prod $CHART --dry-run=client --set signingKey.existingSecret=key -f ";
 
-        assertThat(workstation.succeed(install + ",cluster.spec.backup.encryption=null"))
+        assertThat(workstation.succeed(install + "undecided"))
                 .contains("a new repository gets NO BACKUPS");
-        assertThat(workstation.succeed(install)).doesNotContain("NO BACKUPS");
+        assertThat(workstation.succeed(install + "endpoints")).doesNotContain("NO BACKUPS");
     }
 
     @Test
@@ -398,7 +401,7 @@ class HelmChartTest {
                     repair       | rbac.restoreStatefulSet=false                   | without backups, set rbac.restoreStatefulSet=true
                     repair       | store.existingSecret=store                      | cluster.spec.backup.store: required, because
                     repair       | cluster.spec.backup.retention.keep=3            | cluster.spec.backup.store: required, because
-                    endpoints    | cluster.spec.backup.encryption=null             | cluster.spec.backup.encryption.recipients: required for a new repository
+                    undecided    | mode=endpoints                                  | cluster.spec.backup.encryption.recipients: required for a new repository
                     endpoints    | mode=controlPlane                               | cluster.spec.backup.encryption.recipients: required
                     controlPlane | cluster.spec.backup.encryption.enabled=false    | cluster.spec.backup.encryption.recipients: required
                     controlPlane | cluster.spec.drills.cron=0 2 * * 0              | identity.existingSecret: required

@@ -77,7 +77,8 @@ class AdoptionIT {
                             "Cluster \"prod\" adopted",
                             "revision 2 (verified: hashkv)",
                             "Signing key: SHA256:");
-            assertThat(run.err()).contains("contain every secret");
+            // A directory needs no choice of encryption.
+            assertThat(run.err()).doesNotContain("--no-encryption");
             assertThat(run.err().contains("plain HTTP")).isEqualTo(transport == Transport.PLAIN);
             var command =
                     run.out()
@@ -161,7 +162,7 @@ class AdoptionIT {
                                     "-o",
                                     "json"));
 
-            assertThat(run.err()).doesNotContain("every secret");
+            assertThat(run.err()).contains(", encrypted");
             assertThat(
                             run.json()
                                     .path("backup")

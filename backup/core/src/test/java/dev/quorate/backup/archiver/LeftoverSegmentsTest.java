@@ -17,6 +17,7 @@ import dev.quorate.backup.log.segment.ChainKey;
 import dev.quorate.backup.log.segment.LocalSegment;
 import dev.quorate.backup.log.segment.LogPosition;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.EncryptionGate;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.status.ChainKeys;
 import dev.quorate.backup.store.BackupStore;
@@ -150,6 +151,23 @@ class LeftoverSegmentsTest {
 
     private List<Long> stored() throws IOException {
         return log.catalog().segments().stream().map(Entry::first).toList();
+    }
+
+    /// The cluster has moved to a bucket, and has begun to encrypt in the same change.
+    @Test
+    void neverQueuesAnUnencryptedSegmentForANewBucket() throws Exception {
+        spooled(LogPosition.start(LINEAGE, 0), 30);
+        var gate =
+                EncryptionGate.withoutSpec(
+                        StoreAddress.parse("s3://backups"), store, "test", KEY.verifyingKey());
+
+        var last =
+                new LeftoverSegments(spool, KEY.verifyingKey(), Optional.of(gate))
+                        .take(LINEAGE, Optional.empty(), ChainKey.NONE);
+        spool.releaseWithheld();
+
+        assertThat(last).isEmpty();
+        assertThat(spool.size()).isZero();
     }
 
     @Test
