@@ -62,6 +62,7 @@ class StoredFormatsTest {
                     "manager.claim.ClaimState$NewerTokens",
                     "manager.claim.ClaimState$Published",
                     "manager.state.directory.FormerStores$Stored",
+                    "backup.repository.EscrowArchive$UnmarkedStores",
                     "manager.claim.SettingsInForce",
                     "manager.node.NodeRecords",
                     "manager.observe.data.DataCheck",

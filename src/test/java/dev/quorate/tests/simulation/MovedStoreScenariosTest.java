@@ -197,7 +197,7 @@ class MovedStoreScenariosTest {
     }
 
     @Test
-    void oldStoreIsInUseAsLongAsItIsTheSecondary() throws IOException {
+    void oldStoreIsMarkedAlthoughItStaysAsTheSecondary() throws IOException {
         Story.play(story -> {
             Path kit = saveKit(story);
             Optional<StoreAddress> next = Optional.of(store(story, "next"));
@@ -205,12 +205,14 @@ class MovedStoreScenariosTest {
                     story.spec(stored -> stored.withStores(next, Optional.of(firstStore(story))));
             story.run("cluster apply -f " + swapped).expect(0);
             String newest = backUp(story);
+            withoutState(story, LATEST, kit).expectRefusal(6, MOVED, "--store " + next.get());
             story.run("backup copy").expect(0);
-            CommandRun restored = withoutState(story, LATEST, kit).expect(0);
-            assertThat(restored.out()).contains(newest);
-            assertThat(restored.err())
-                    .containsIgnoringWhitespaces(
-                            "names the secondary store", "add --store " + next.get());
+            withoutState(story, LATEST, kit).expectRefusal(6, MOVED, "--store " + next.get());
+            assertThat(
+                            withoutState(story, LATEST + " --store " + firstStore(story), kit)
+                                    .expect(0)
+                                    .out())
+                    .contains(newest);
 
             story.run(
                             "cluster apply -f "
@@ -265,6 +267,124 @@ class MovedStoreScenariosTest {
             withoutState(story, LATEST, kit).expectRefusal(6, MOVED);
             assertThat(conditions(story)).contains("KitOutdated").doesNotContain(UNMARKED);
         });
+    }
+
+    /// Saves a kit, copies the backups to a secondary store, and loses the manager and the primary.
+    private static Path losePrimaryAndManager(Story story) throws Exception {
+        Optional<StoreAddress> secondary = Optional.of(store(story, "secondary"));
+        Path spec = story.spec(stored -> stored.withStores(stored.backup().store(), secondary));
+        story.run("cluster apply -f " + spec).expect(0);
+        Path kit = saveKit(story);
+        story.run("backup copy").expect(0);
+        story.deployment.manager.loseState();
+        Files.move(story.deployment.store(), story.deployment.root.resolve("unmounted"));
+        return kit;
+    }
+
+    private static void mountPrimary(Story story) throws IOException {
+        Files.move(story.deployment.root.resolve("unmounted"), story.deployment.store());
+    }
+
+    @Test
+    void primaryIsMarkedWhenItReturnsAfterARecoveryFromTheSecondary() throws IOException {
+        Story.play(story -> {
+            Path kit = losePrimaryAndManager(story);
+            StoreAddress secondary = store(story, "secondary");
+            CommandRun recovery = recover(story, kit, secondary).expect(0);
+            story.deployment.pass(10);
+            String newest = backUp(story);
+
+            mountPrimary(story);
+            story.deployment.manager.startDaemon();
+            story.deployment.pass(20);
+
+            withoutState(story, LATEST, kit).expectRefusal(6, MOVED, "--store " + secondary);
+            assertThat(recovery.err()).containsIgnoringWhitespaces(UNMARKED);
+            assertThat(withoutState(story, "backup list --store " + secondary, kit).expect(0).out())
+                    .contains(newest);
+        });
+    }
+
+    @Test
+    void markIsRetriedAfterTheKitIsUpdated() throws IOException {
+        Story.play(story -> {
+            Path kit = losePrimaryAndManager(story);
+            recover(story, kit, store(story, "secondary")).expect(0);
+            updateKit(story);
+            backUp(story);
+            assertThat(conditions(story)).doesNotContain("KitOutdated");
+
+            mountPrimary(story);
+            story.deployment.pass(300);
+            backUp(story);
+
+            withoutState(story, LATEST, kit).expectRefusal(6, MOVED);
+        });
+    }
+
+    @Test
+    void nextManagerContinuesAFailedMark() throws IOException {
+        Story.play(story -> {
+            Path kit = losePrimaryAndManager(story);
+            StoreAddress secondary = store(story, "secondary");
+            recover(story, kit, secondary).expect(0);
+            story.deployment.manager.loseState();
+            mountPrimary(story);
+
+            assertThat(recover(story, kit, secondary).expect(0).err()).doesNotContain(UNMARKED);
+
+            withoutState(story, LATEST, kit).expectRefusal(6, MOVED, "--store " + secondary);
+        });
+    }
+
+    @Test
+    void recoveryMarksAPrimaryWhoseSettingsTheSecondaryNeverReceived() throws IOException {
+        Story.play(story -> {
+            Path kit = saveKit(story);
+            StoreAddress copy = store(story, "copy");
+            story.run("backup copy --to " + copy).expect(0);
+            Optional<StoreAddress> other = Optional.of(store(story, "other"));
+            story.run(
+                            "cluster apply -f "
+                                    + story.spec(stored ->
+                                            stored.withStores(stored.backup().store(), other)))
+                    .expect(0);
+            story.deployment.manager.loseState();
+
+            story.run(
+                            "dr recover-manager --override newer-settings --reason lost --recovery-kit %s --store %s"
+                                    .formatted(kit, copy))
+                    .expect(0);
+
+            withoutState(story, LATEST, kit).expectRefusal(6, MOVED, "--store " + copy);
+        });
+    }
+
+    @Test
+    void adoptionWithTheKitInACopyMarksTheOriginal() throws IOException {
+        AdoptedStory.play(
+                InstallationKind.SYSTEMD,
+                story -> {
+                    Path kit = story.deployment.root.resolve("saved.kit");
+                    Path copy = Files.createDirectory(story.deployment.root.resolve("copy"));
+                    story.run("cluster take-over").expect(0);
+                    story.run("cluster apply --recovery-kit " + kit).expect(0);
+                    story.run("backup now").expect(0);
+                    story.run("backup copy --to file://" + copy).expect(0);
+                    Path old = Files.copy(kit, story.deployment.root.resolve("old.kit"));
+                    story.manager.loseState();
+
+                    story.run(
+                                    "cluster adopt --recovery-kit %s --store file://%s"
+                                            .formatted(kit, copy))
+                            .expect(0);
+
+                    new InProcessCli(
+                                    story.deployment.root.resolve("elsewhere"),
+                                    story.deployment.site::now)
+                            .run((LATEST + " --recovery-kit " + old).split(" "))
+                            .expectRefusal(6, MOVED, "--store file://" + copy);
+                });
     }
 
     @Test

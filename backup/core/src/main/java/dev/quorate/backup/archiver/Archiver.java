@@ -13,7 +13,6 @@ import dev.quorate.backup.archiver.WatchOutcome.Stalled;
 import dev.quorate.backup.archiver.WatchOutcome.Stopped;
 import dev.quorate.backup.archiver.WatchOutcome.TooFarBehind;
 import dev.quorate.backup.catalog.AuthChange;
-import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.ArchiverFindings;
 import dev.quorate.backup.history.RecordedState;
@@ -609,7 +608,7 @@ public final class Archiver {
                 setup.clock());
     }
 
-    private void recordAuth(Manifest.Auth auth, Optional<AuthChange.Before> before)
+    private void recordAuth(AuthChangeSnapshots.Change seen)
             throws IOException, InterruptedException {
         LineageId lineage = progress.lineage().orElseThrow();
         WatchClient.StoreRevision now;
@@ -619,7 +618,13 @@ public final class Archiver {
             throw new IOException(unanswered);
         }
         setup.requireSameCluster(now.clusterId(), lineage);
-        var change = new AuthChange(lineage, auth, now.revision(), setup.clock().instant(), before);
+        var change =
+                new AuthChange(
+                        lineage,
+                        seen.auth(),
+                        now.revision(),
+                        setup.clock().instant(),
+                        seen.before());
         setup.gate().pass();
         setup.log().record(change, setup.key());
     }

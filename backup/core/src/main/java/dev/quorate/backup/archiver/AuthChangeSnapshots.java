@@ -52,9 +52,11 @@ final class AuthChangeSnapshots {
     /// Records a change in the store.
     @FunctionalInterface
     interface Records {
-        void add(Manifest.Auth auth, Optional<Before> before)
-                throws IOException, InterruptedException;
+        void add(Change change) throws IOException, InterruptedException;
     }
+
+    /// The part of an [dev.quorate.backup.catalog.AuthChange] that the polls have shown.
+    record Change(Manifest.Auth auth, Optional<Before> before) {}
 
     AuthChangeSnapshots(
             Snapshots bases, SnapshotAuth newestSnapshot, Records records, InstantSource clock) {
@@ -112,7 +114,7 @@ final class AuthChangeSnapshots {
             return;
         }
         try {
-            records.add(inManifest(seen), unchanged);
+            records.add(new Change(inManifest(seen), unchanged));
             recordedAfter = stored;
         } catch (IOException | OperatorException failed) {
             LOG.atDebug().setCause(failed).log("cannot record the change of users or roles");

@@ -12,6 +12,7 @@ import dev.quorate.manager.claim.model.ClaimRecord;
 import dev.quorate.manager.json.JsonFormat;
 import dev.quorate.manager.json.JsonRecord;
 import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -28,6 +29,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -47,6 +49,10 @@ public final class EscrowArchive {
 
     private static final String SIGNATURE = "signature.json";
     private static final String RECORD = "record.json";
+
+    /// The former stores that are not marked yet, if there are any.
+    private static final String UNMARKED_STORES = "unmarked-stores.json";
+
     private static final List<String> TREES =
             List.of(
                     SPEC,
@@ -68,6 +74,9 @@ public final class EscrowArchive {
     @Versioned(format = 1)
     private record Signature(String cluster, long sequence, Instant writtenAt, String files) {}
 
+    /// @param stores see [StoreAddress#settings]
+    private record UnmarkedStores(List<Map<String, String>> stores) {}
+
     /// An archive whose content matches its signature. The caller decides whether to trust the
     /// signer.
     public record Signed(
@@ -87,7 +96,26 @@ public final class EscrowArchive {
                 archive.addTree(tree, root.toRealPath());
             }
         }
+        // Sorted, so that the same stores always give the same digest.
+        List<Map<String, String>> unmarked =
+                state.formerStores().failed().stream()
+                        .<Map<String, String>>map(store -> new TreeMap<>(store.settings()))
+                        .toList();
+        if (!unmarked.isEmpty()) {
+            archive.add(UNMARKED_STORES, JsonRecord.json(new UnmarkedStores(unmarked)));
+        }
         return archive;
+    }
+
+    /// Returns the former stores that the manager had failed to mark.
+    public List<StoreAddress> unmarkedStores() {
+        String json = text(UNMARKED_STORES);
+        if (json.isEmpty()) {
+            return List.of();
+        }
+        return JsonFormat.mapper().readValue(json, UnmarkedStores.class).stores().stream()
+                .map(StoreAddress::fromSettings)
+                .toList();
     }
 
     private void addTree(String name, Path path) throws IOException {

@@ -92,7 +92,8 @@ public final class RepositorySettings {
         if (ownership.signer().filter(named -> !named.equals(key.verifyingKey())).isPresent()) {
             return Optional.of(new Problem("its backups have another signing key"));
         }
-        if (claims().newestSpec().isEmpty()) {
+        // They may be those of the destroyed cluster that this one was restored from.
+        if (documents().signed().newest().isEmpty()) {
             return Optional.of(new Problem("it has no settings of this cluster"));
         }
         Optional<SettingsGate.Released> released = release();

@@ -129,6 +129,18 @@ public record StoreClaims(
         return new Documents(own, withoutDocuments());
     }
 
+    /// Like [#settings], for a reader without a state. If the documents are of two clusters with
+    /// one key, it returns `claim.json`, because a cluster that has left the store writes only
+    /// that.
+    public SignedSettings settingsOfAnyCluster() throws IOException {
+        try {
+            Stored claim = SignedJson.readTrusted(store, key(), trusted).as(Stored.class);
+            return new StoreClaims(store, repository, trusted, claim.uid()).settings();
+        } catch (NoSuchFileException | DocumentException | UnreadableException _) {
+            return settings();
+        }
+    }
+
     /// Like [#settings], but also notices that both documents were put back. It lists the backups.
     public SignedSettings currentSettings() throws IOException {
         SignedSettings signed = settings();

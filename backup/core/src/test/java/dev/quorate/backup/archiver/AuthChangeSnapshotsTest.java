@@ -47,12 +47,12 @@ class AuthChangeSnapshotsTest {
         stored = live;
     }
 
-    private void record(Manifest.Auth auth, Optional<Before> before) throws IOException {
+    private void record(AuthChangeSnapshots.Change change) throws IOException {
         if (recordsFail) {
             throw new IOException("the store is unreachable");
         }
-        recorded.add(auth.revision());
-        lastBefore = before;
+        recorded.add(change.auth().revision());
+        lastBefore = change.before();
     }
 
     private void poll(int times) throws Exception {

@@ -124,7 +124,7 @@ class ClusterSamplerTest {
                                     throw new AssertionError("no auth change");
                                 },
                                 () -> AuthState.UNKNOWN,
-                                (_, _) -> {},
+                                _ -> {},
                                 InstantSource.system()),
                         () -> {},
                         ArchiveSettings.DEFAULT.withPolling(
@@ -177,7 +177,7 @@ class ClusterSamplerTest {
                         new AuthChangeSnapshots(
                                 bases,
                                 () -> new AuthState(true, 7),
-                                (_, _) -> {},
+                                _ -> {},
                                 InstantSource.system()),
                         () -> {},
                         ArchiveSettings.DEFAULT.withPolling(

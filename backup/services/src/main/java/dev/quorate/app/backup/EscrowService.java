@@ -15,12 +15,15 @@ import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.FormerStores;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,6 +33,9 @@ import java.util.Optional;
 /// operation has to do that itself.
 public final class EscrowService {
     private static final int UPLOADS_MAX = 64;
+
+    /// How often the mark of a former store is tried once the recovery kit is current.
+    private static final Duration MARK_RETRY = Duration.ofMinutes(5);
 
     private final ManagerState directory;
     private final ClusterConnector connector;
@@ -65,7 +71,7 @@ public final class EscrowService {
             }
             for (StoredClusterState state : all) {
                 claimHostsIf(state, spec -> ClaimService.hostsAreDue(state, spec));
-                markFormerStores(state)
+                markFormerStores(state, /* regularRun= */ false)
                         .forEach(problem -> progress.warning(Text.printable(problem.text())));
             }
         } catch (InterruptedException _) {
@@ -87,11 +93,16 @@ public final class EscrowService {
                         .comment("uploads it; the daemon also retries"));
     }
 
-    /// Records in the cluster's former stores that the backups have moved. A store may be gone for
-    /// good, so a failed attempt is repeated only while the recovery kit is outdated.
+    /// Records in the cluster's former stores that the backups have moved. The daemon and `backup
+    /// now` repeat this until it has worked, because older copies of a kit remain.
     ///
     /// @return the problems that the previous attempt did not have
     public List<Problem> markFormerStores(StoredClusterState state) throws InterruptedException {
+        return markFormerStores(state, /* regularRun= */ true);
+    }
+
+    private List<Problem> markFormerStores(StoredClusterState state, boolean regularRun)
+            throws InterruptedException {
         var problems = new ArrayList<Problem>();
         try {
             ClusterSpec spec = directory.spec(state);
@@ -99,17 +110,29 @@ public final class EscrowService {
             if (unmarked.isEmpty() || !mayPublish(state, spec)) {
                 return problems;
             }
+            // A store may be gone for good. It delays other commands only while the kit names it.
+            boolean kitOutdated = KitRecord.findOutdated(state, spec).isPresent();
+            List<StoreAddress> failedBefore = state.formerStores().failed();
             for (FormerStores.Entry former : unmarked) {
-                if (former.failure().isPresent() && KitRecord.findOutdated(state, spec).isEmpty()) {
-                    state.formerStores().forget(former);
-                } else {
+                if (former.failure().isEmpty()
+                        || kitOutdated
+                        || (regularRun && retryIsDue(former))) {
                     mark(state, former).ifPresent(problems::add);
                 }
+            }
+            // The escrow lists the failed stores.
+            if (!failedBefore.equals(state.formerStores().failed()) && outdated(state)) {
+                var _ = update(state);
             }
         } catch (IOException | UncheckedIOException | OperatorException _) {
             // Other commands report a cluster that is unreadable.
         }
         return problems;
+    }
+
+    private boolean retryIsDue(FormerStores.Entry former) {
+        Instant last = former.failedAt().orElse(Instant.EPOCH);
+        return Duration.between(last, connector.clock().instant()).abs().compareTo(MARK_RETRY) >= 0;
     }
 
     private Optional<Problem> mark(StoredClusterState state, FormerStores.Entry former)
@@ -126,11 +149,11 @@ public final class EscrowService {
                                                             state.name(),
                                                             cause)));
         }
-        if (failure.isPresent() && failure.equals(former.failure())) {
-            return Optional.empty();
+        boolean repeated = failure.isPresent() && failure.equals(former.failure());
+        if (!repeated || retryIsDue(former)) {
+            state.formerStores().recordAttempt(former, failure, connector.clock().instant());
         }
-        state.formerStores().recordAttempt(former, failure);
-        return failure;
+        return repeated ? Optional.empty() : failure;
     }
 
     private interface DueCheck {

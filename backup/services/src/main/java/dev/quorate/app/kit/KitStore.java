@@ -4,7 +4,6 @@ import dev.quorate.ErrorCode;
 import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
-import dev.quorate.ShellText;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreOpener;
@@ -22,7 +21,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /// Checks that the backups have not moved away from a recovery kit's store. They have moved if the
-/// newest signed settings in that store name it neither as primary nor as secondary.
+/// newest signed settings in that store do not name it as the primary.
 ///
 /// The new address is only printed. A leaked key can sign any settings, and a command that followed
 /// them would send the operator's credentials to that server.
@@ -77,8 +76,7 @@ public final class KitStore {
             return;
         }
         BackupSettings newest = settings.get().newest();
-        if (settings.get().isInUse(address)) {
-            warnIfSecondary(newest, address, notices);
+        if (settings.get().isInUse(address) && !isOnlySecondary(newest, address)) {
             return;
         }
 
@@ -102,15 +100,11 @@ public final class KitStore {
         }
     }
 
-    private static void warnIfSecondary(
-            BackupSettings newest, StoreAddress address, NoticeListener notices) {
-        String id = address.asOf(Optional.empty()).id();
-        if (newest.store().isPresent()
-                && newest.secondary().map(StoreAddress::id).equals(Optional.of(id))) {
-            notices.warning(
-                    "the kit names the secondary store, which may lack the newest backups; for the primary store, add%s"
-                            .formatted(ShellText.arguments(newest.store().get().arguments())));
-        }
+    /// A secondary store lacks the newest backups.
+    private static boolean isOnlySecondary(BackupSettings newest, StoreAddress address) {
+        Optional<String> id = Optional.of(address.asOf(Optional.empty()).id());
+        return newest.secondary().map(StoreAddress::id).equals(id)
+                && !newest.store().map(StoreAddress::id).equals(id);
     }
 
     private static Remedy newStore(BackupSettings newest) {
@@ -147,7 +141,7 @@ public final class KitStore {
             }
 
             // The kit has no UID, and the settings of any trusted manager count.
-            SignedSettings signed = repository.claims(key.get(), "").settings();
+            SignedSettings signed = repository.claims(key.get(), "").settingsOfAnyCluster();
             if (signed.unreadable()) {
                 notices.warning(
                         "cannot tell whether the backups have moved: the newest settings in %s are missing, damaged or not trusted"

@@ -80,12 +80,12 @@ import java.util.function.Function;
 /// 4. Refuse if the state has changed since the plan, or another manager has acted. Under the
 ///    manager's lock, retire an outdated state, repeat step 2, mark the state as incomplete, and
 ///    record the keys of unknown SSH hosts.
-/// 5. Install the keys and the spec, raise the claim, and write the cluster record last. **This is
-///    the point of no return:** other commands now see the cluster, and a rerun keeps the installed
-///    state.
+/// 5. Install the keys, the spec and the former stores, raise the claim, and write the cluster
+///    record last. **This is the point of no return:** other commands now see the cluster, and a
+///    rerun keeps the installed state.
 /// 6. On a kubeadm node, restore the missing etcd credentials from the control plane files.
-/// 7. Claim the store and the hosts. Align a managed cluster's spec with the size and version of
-///    the running cluster. Other differences become warnings.
+/// 7. Claim the store and the hosts, and mark the former stores. Align a managed cluster's spec
+///    with the size and version of the running cluster. Other differences become warnings.
 /// 8. Remove the mark. Until then, the same command continues an interrupted recovery.
 ///
 /// An adoption with a recovery kit is such a recovery with its own spec, because etcd may run on
@@ -154,6 +154,23 @@ public final class ManagerRecovery {
                             "the SSH key %s is missing on this machine, so the hosts cannot be checked or repaired; copy it to that path with mode 0600, or later change ssh.identityFile with `cluster apply -f`"
                                     .formatted(file))
                     .toList();
+        }
+
+        /// Returns the stores to which a saved kit may lead. There are none after a leak, because
+        /// the key is replaced and may have signed any address.
+        private List<StoreAddress> earlierStores() {
+            if (takeover.inputs().leakedSince().isPresent()) {
+                return List.of();
+            }
+            var earlier = new ArrayList<>(archive().unmarkedStores());
+            escrowed.backup().store().ifPresent(earlier::add);
+            takeover.inputs()
+                    .evidence
+                    .signed()
+                    .newest()
+                    .flatMap(version -> version.spec().backup().store())
+                    .ifPresent(earlier::add);
+            return earlier;
         }
 
         private EscrowArchive archive() {
@@ -304,6 +321,12 @@ public final class ManagerRecovery {
         state.append(
                 ClusterEvent.of(connector.clock().instant(), "takeover", command, caller.user()));
         warnings.addAll(claim(candidate.takeover(), timeouts, caller, progress));
+        // A store that is read as of an earlier time is under attack, and gets no settings yet.
+        if (address.time().isEmpty()) {
+            escrows.apply(directory)
+                    .markFormerStores(state)
+                    .forEach(problem -> warnings.add(problem.text()));
+        }
         Optional<ClusterStatus> status = alignOrWarn(candidate, warnings, progress);
         markComplete(state);
         return result(candidate, directory.spec(state), warnings, status);
@@ -571,6 +594,9 @@ public final class ManagerRecovery {
                 () -> {
                     candidate.escrow().recordIn(state);
                     state.writeCredentials(secrets);
+                    for (StoreAddress store : candidate.earlierStores()) {
+                        state.formerStores().inherit(store);
+                    }
                     takeover.raiseClaim(state, checked, caller, connector.clock().instant());
                 };
         candidate.archive().install(state, beforeRecord);

@@ -14,6 +14,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.codec.SpecWriter;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.StateStamp;
@@ -21,6 +22,7 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -197,6 +199,15 @@ public record SettingsGate(StoredClusterState state) {
         return accepted.isPresent() ? accepted.get() : storedSpec();
     }
 
+    /// Returns the primary store of the spec that the gate stored last, if that spec names one. It
+    /// also works for a retired state.
+    public Optional<StoreAddress> acceptedStore() throws IOException {
+        return inForceFile()
+                .readIfValid()
+                .flatMap(SettingsInForce::acceptedSpec)
+                .flatMap(spec -> spec.backup().store());
+    }
+
     /// Replaces the stored spec.
     ///
     /// @throws OperatorException see [#requirePermitted] and [#requireConfirmed]
@@ -290,6 +301,34 @@ public record SettingsGate(StoredClusterState state) {
                 && new ClaimState(state).published().isPresent()) {
             state.formerStores().recordChange(accepted.get(), next);
         }
+    }
+
+    /// Remembers the primary store of the settings that a new state continues, before it replaces
+    /// them. They name another store if this one was the secondary or a copy.
+    ///
+    /// A leaked key can sign any address, so a server that the own spec does not use is left out.
+    /// It would receive the manager's credentials.
+    private void inheritFormerStore(SignedSettings signed, ClusterSpec own) throws IOException {
+        Optional<StoreAddress> former =
+                signed.newest().flatMap(version -> version.spec().backup().store());
+        if (former.isEmpty()
+                || former.get().id().equals(state.backupStore(own).id())
+                || new ClaimState(state).published().isPresent()
+                || onlyRestores()
+                || !writable()) {
+            return;
+        }
+        Optional<URI> server = former.flatMap(SettingsGate::server);
+        if (server.isEmpty()
+                || server.equals(own.backup().store().flatMap(SettingsGate::server))
+                || server.equals(own.backup().secondary().flatMap(SettingsGate::server))) {
+            state.formerStores().inherit(former.get());
+        }
+    }
+
+    /// Returns empty for a directory, and for a cloud provider's own endpoint.
+    private static Optional<URI> server(StoreAddress store) {
+        return store.inBucket().flatMap(StoreAddress.Bucket::server);
     }
 
     /// Returns what the stored spec weakens without confirmation, as of the last [#compare].
@@ -403,6 +442,7 @@ public record SettingsGate(StoredClusterState state) {
 
     private Comparison compareWithConfiguredStore(SignedSettings signed, ClusterSpec own)
             throws IOException {
+        inheritFormerStore(signed, own);
         SettingsInForce inForce = recordSignedSettings(signed, own);
         Optional<OperatorException> refusal = refusal(inForce, own);
         if (refusal.isPresent()) { // Rows 1 to 6

@@ -324,25 +324,44 @@ public final class ClusterRegistry {
     /// from that name's own backups. The new cluster then continues that repository. Any other
     /// cluster would prune those backups by its own retention.
     public Optional<SigningKey> inheritedSigner(String name, String origin) throws IOException {
+        try {
+            Optional<StoredClusterState> source = predecessor(name, origin);
+            return source.isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(ClusterPki.open(source.get().pki()).signer());
+        } catch (OperatorException unusable) {
+            return Optional.empty();
+        }
+    }
+
+    /// Returns the last cluster with this name, if the new one is restored from its backups.
+    private Optional<StoredClusterState> predecessor(String name, String origin)
+            throws IOException {
         if (!origin.startsWith(name + "/")) {
             return Optional.empty();
         }
         var latest = managerState.cluster(name);
-        try {
-            // A command may have been killed between retiring one cluster and recording the next.
-            for (var retired : managerState.retired(name)) {
-                if (latest.isEmpty()
-                        || retired.record()
-                                .createdAt()
-                                .isAfter(latest.get().record().createdAt())) {
-                    latest = Optional.of(retired);
-                }
+        // A command may have been killed between retiring one cluster and recording the next.
+        for (var retired : managerState.retired(name)) {
+            if (latest.isEmpty()
+                    || retired.record().createdAt().isAfter(latest.get().record().createdAt())) {
+                latest = Optional.of(retired);
             }
-            return latest.isEmpty()
-                    ? Optional.empty()
-                    : Optional.of(ClusterPki.open(latest.get().pki()).signer());
-        } catch (OperatorException unusable) {
-            return Optional.empty();
+        }
+        return latest;
+    }
+
+    /// Passes on the stores of the cluster whose key a restored one has, because its kit leads
+    /// there.
+    private void inheritStores(StoredClusterState cluster, String origin) throws IOException {
+        Optional<StoredClusterState> source = predecessor(cluster.name(), origin);
+        if (source.isEmpty()) {
+            return;
+        }
+        var stores = new ArrayList<>(source.get().formerStores().failed());
+        new SettingsGate(source.get()).acceptedStore().ifPresent(stores::add);
+        for (StoreAddress store : stores) {
+            cluster.formerStores().inherit(store);
         }
     }
 
@@ -618,6 +637,7 @@ public final class ClusterRegistry {
         var pki = cluster.pki();
         if (signer.isPresent()) {
             cluster.changePki(() -> ClusterPki.importSigner(pki, signer.get()));
+            inheritStores(cluster, origin);
         }
         new SettingsGate(cluster).store(spec, SettingsConfirmation.NONE);
         if (caDirectory.isPresent()) {

@@ -105,6 +105,33 @@ class SettingsGateTest {
                 .contains(situation.refusal());
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    store: 'file:///srv/old'                                  | true
+                    store: 's3://old'                                         | true
+                    store: 's3://old', s3: {endpoint: 'https://own.example'}   | true
+                    store: 's3://old', s3: {endpoint: 'https://other.example'} | false
+                    store: 's3://new', s3: {endpoint: 'https://own.example'}   | false
+                    """)
+    void newPodInheritsThePrimaryOfTheSettingsThatItContinues(String earlier, boolean inherited)
+            throws IOException {
+        String own = "backup: {store: 's3://new', s3: {endpoint: 'https://own.example'}}";
+        SettingsGate gate = manager(own);
+        ClusterSpec signed = spec("backup: {%s}".formatted(earlier));
+
+        gate.compare(signed(new ClaimState(gate.state()).current().token(), signed), true);
+
+        assertThat(gate.state().formerStores().unmarked(spec(own)))
+                .map(former -> former.address().id())
+                .isEqualTo(
+                        inherited
+                                ? List.of(signed.backup().store().orElseThrow().id())
+                                : List.of());
+    }
+
     /// Starts from a manager that has uploaded a retention window of 200 days.
     private Situation situation(int row) throws IOException {
         SettingsGate gate = manager(LONGER);

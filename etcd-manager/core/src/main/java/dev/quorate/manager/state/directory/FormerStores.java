@@ -7,6 +7,7 @@ import dev.quorate.manager.state.StateRecord;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -14,14 +15,25 @@ import java.util.Optional;
 
 /// Remembers the earlier primary stores of a cluster, and whether each is marked. A marked store
 /// has signed settings that name the current stores, so that an older recovery kit does not lead to
-/// outdated backups. The `SettingsGate` adds the stores, because every spec passes through it.
+/// outdated backups.
+///
+/// Every store that is known to have been the primary is listed, and [#unmarked] returns those that
+/// no longer are. The `SettingsGate` adds them, because every spec passes through it: the store of
+/// the spec that it replaces, and that of the signed settings that a new state continues. A state
+/// that takes the signing key from an escrow or from a destroyed cluster also inherits their
+/// stores.
 public record FormerStores(StoredClusterState state) {
 
     /// @param settings see [StoreAddress#settings]
     /// @param failure why the last attempt to mark the store has failed
-    public record Entry(Map<String, String> settings, boolean marked, Optional<Problem> failure) {
+    /// @param failedAt when an attempt was last recorded as failed
+    public record Entry(
+            Map<String, String> settings,
+            boolean marked,
+            Optional<Problem> failure,
+            Optional<Instant> failedAt) {
         private static Entry unmarked(StoreAddress address) {
-            return new Entry(address.settings(), false, Optional.empty());
+            return new Entry(address.settings(), false, Optional.empty(), Optional.empty());
         }
 
         public StoreAddress address() {
@@ -55,33 +67,52 @@ public record FormerStores(StoredClusterState state) {
         }
     }
 
-    /// Returns the former stores that are not marked, except those that the spec still uses.
+    /// Adds a store that was the primary of an earlier state with this signing key, unless it is
+    /// listed. It may still be the primary.
+    public void inherit(StoreAddress primary) throws IOException {
+        if (read().stream().anyMatch(entry -> entry.isAt(primary))) {
+            return;
+        }
+        try (var _ = lock()) {
+            var entries = new ArrayList<>(read());
+            entries.removeIf(entry -> entry.isAt(primary));
+            entries.add(Entry.unmarked(primary));
+            file().write(new Stored(1, entries));
+        }
+    }
+
+    /// Returns the former stores that are not marked, also one that is now the secondary.
     public List<Entry> unmarked(ClusterSpec spec) throws IOException {
+        StoreAddress primary = state.backupStore(spec);
+        return read().stream().filter(entry -> !entry.marked() && !entry.isAt(primary)).toList();
+    }
+
+    /// Returns the stores whose mark has failed so far. A successor of this manager must continue.
+    public List<StoreAddress> failed() throws IOException {
         return read().stream()
-                .filter(entry -> !entry.marked() && !storeIds(spec).contains(entry.address().id()))
+                .filter(entry -> entry.failure().isPresent())
+                .map(Entry::address)
                 .toList();
     }
 
     /// Records an attempt to mark a store.
     ///
     /// @param failure empty if the store is marked
-    public void recordAttempt(Entry entry, Optional<Problem> failure) throws IOException {
+    public void recordAttempt(Entry entry, Optional<Problem> failure, Instant now)
+            throws IOException {
         try (var _ = lock()) {
             var entries = new ArrayList<>(read());
             int index = entries.indexOf(entry);
             if (index >= 0) {
-                entries.set(index, new Entry(entry.settings(), failure.isEmpty(), failure));
+                entries.set(
+                        index,
+                        new Entry(
+                                entry.settings(),
+                                failure.isEmpty(),
+                                failure,
+                                failure.map(_ -> now)));
                 file().write(new Stored(1, entries));
             }
-        }
-    }
-
-    /// Gives up a store that cannot be marked.
-    public void forget(Entry entry) throws IOException {
-        try (var _ = lock()) {
-            var entries = new ArrayList<>(read());
-            entries.remove(entry);
-            file().write(new Stored(1, entries));
         }
     }
 
