@@ -206,7 +206,10 @@ public final class RestoreService {
                 source.isPresent()
                         ? builder.inheriting(source.get())
                         : withoutSource(builder, cluster);
-        checkEncryptionChoice(spec, source, plan, progress);
+        boolean sourceIsUndecided =
+                source.isPresent()
+                        && !source.get().backup().storesWithoutEncryptionChoice().isEmpty();
+        checkEncryptionChoice(spec, sourceIsUndecided, plan, progress);
         if (cluster.caDirectory().isPresent()) {
             ClusterCas cas = ClusterPki.checkCas(cluster.caDirectory().get(), clock.instant());
             MemberCertificates.requirePermitted(cas, spec.hosts(), spec.extraNames());
@@ -219,16 +222,13 @@ public final class RestoreService {
     /// cluster's uploads are.
     private void checkEncryptionChoice(
             ManagedSpec spec,
-            Optional<ClusterSpec> source,
+            boolean sourceIsUndecided,
             RestorePlan plan,
             ProgressListener progress) {
         List<StoreAddress> undecided = spec.backup().storesWithoutEncryptionChoice();
         if (undecided.isEmpty()) {
             return;
         }
-        boolean sourceIsUndecided =
-                source.isPresent()
-                        && !source.get().backup().storesWithoutEncryptionChoice().isEmpty();
         boolean readsUnencrypted = scope.address().isRemote() && plan.base().encryption().isEmpty();
         if (!sourceIsUndecided && !readsUnencrypted) {
             throw EncryptionGate.refusal(
