@@ -177,7 +177,12 @@ public final class EvidenceCollector {
             inStore = log.newest(lineage).map(Entry::last).orElse(0L);
             backups = repository.catalog();
         } else {
-            var history = StoredHistory.read(repository, log, key.verifyingKey());
+            var history =
+                    new StoredHistory(
+                            repository.catalog(),
+                            log.catalogWithoutAuthChanges(),
+                            repository.lineages(key.verifyingKey()),
+                            key.verifyingKey());
             stored = Optional.of(history);
             lineages = history.lineages();
             inStore =

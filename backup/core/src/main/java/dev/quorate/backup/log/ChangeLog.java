@@ -145,10 +145,22 @@ public final class ChangeLog {
 
     /// Lists all segments and gaps, and reads the footer of each segment.
     public LogCatalog catalog() throws IOException {
+        return catalog(/* withAuthChanges= */ true);
+    }
+
+    /// Saves a request for a reader that only compares keys. A restore must not use it.
+    public LogCatalog catalogWithoutAuthChanges() throws IOException {
+        return catalog(/* withAuthChanges= */ false);
+    }
+
+    private LogCatalog catalog(boolean withAuthChanges) throws IOException {
         var entries = new ArrayList<Entry>();
         var unusable = new UnusableObjects<>(Unusable::key, Unusable::new);
-        var records =
-                index.read(layout.log(), layout.matches(), layout.authChanges(), layout.gaps());
+        var folders = new ArrayList<>(List.of(layout.log(), layout.matches(), layout.gaps()));
+        if (withAuthChanges) {
+            folders.add(layout.authChanges());
+        }
+        var records = index.read(folders.toArray(String[]::new));
         try (var listed = listed(layout.log())) {
             ConcurrentReads.forEach(
                     listed,
@@ -169,7 +181,8 @@ public final class ChangeLog {
                     });
         }
         var matches = matches(records, unusable::add);
-        var authChanges = authChanges(records, unusable::add);
+        List<AuthChange> authChanges =
+                withAuthChanges ? authChanges(records, unusable::add) : List.of();
         var gaps = gaps(records, unusable::add);
         records.save();
         return new LogCatalog(
