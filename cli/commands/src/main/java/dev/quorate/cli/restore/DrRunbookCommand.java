@@ -33,7 +33,7 @@ public final class DrRunbookCommand extends BaseCommand {
     @Option(
             names = "--to-file",
             paramLabel = "FILE",
-            description = "Write the runbook to this file, replacing it if it exists.")
+            description = "Write the runbook to this file. Replaces only an earlier runbook.")
     private @Nullable Path file;
 
     @Mixin private ClusterOption option;

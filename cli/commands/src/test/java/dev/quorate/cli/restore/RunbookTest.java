@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -46,6 +47,19 @@ class RunbookTest {
     @Test
     void listsTheDaemonsConfigurationAmongTheThingsToKeep() {
         assertThat(book).containsPattern("`daemon.yaml`.*keep a copy");
+    }
+
+    @Test
+    void replacesOnlyAnEarlierRunbook() throws IOException {
+        Path kit = Files.writeString(directory.resolve("dev.kit"), "the only copy of a key");
+        Path earlier = Files.writeString(directory.resolve("dev.md"), book + "outdated");
+
+        shell.run("dr", "runbook", "-c", "dev", "--to-file", kit.toString())
+                .expectRefusal(2, "is not a runbook");
+        shell.run("dr", "runbook", "-c", "dev", "--to-file", earlier.toString()).expect(0);
+
+        assertThat(kit).hasContent("the only copy of a key");
+        assertThat(earlier).content().contains("runbook: dev").doesNotEndWith("outdated");
     }
 
     /// A cluster has an even number of voters between two single-member changes.

@@ -1,8 +1,10 @@
 package dev.quorate.app.restore;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
+import dev.quorate.Remedy;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.backup.Repositories;
@@ -27,6 +29,7 @@ import dev.quorate.manager.state.StateStore;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,6 +41,7 @@ import java.util.Optional;
 /// Generates the disaster recovery runbook of a cluster.
 public final class RunbookService {
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
+    private static final String TITLE = "# Disaster recovery runbook";
     private static final String MINORITY_WARNING =
             "**This runbook lists only a minority of the known members, whose data is not the"
                 + " cluster's.** Stop etcd on those members, start the others, and generate the"
@@ -120,12 +124,28 @@ public final class RunbookService {
                 .anyMatch(branch -> branch.own() && branch.standing() == Branch.Standing.MINORITY);
     }
 
-    /// Writes the runbook, replacing an existing file. It has no secrets, so the umask applies.
+    /// Writes the runbook, replacing an earlier one. It has no secrets, so the umask applies.
     public void write(Result runbook, Path path) throws IOException {
+        // A mistyped name must not replace a recovery kit or a key.
+        if (Files.exists(path) && !isRunbookOrEmpty(path)) {
+            throw ErrorCode.FILE_EXISTS.error(
+                    path + " already exists, and is not a runbook",
+                    Remedy.check("pass another file to --to-file"));
+        }
         var file = path.toAbsolutePath();
         var partial = file.resolveSibling(file.getFileName() + ".partial");
         Files.write(partial, runbook.lines());
         DurableFiles.rename(partial, file);
+    }
+
+    private static boolean isRunbookOrEmpty(Path file) throws IOException {
+        if (!Files.isRegularFile(file)) {
+            return false;
+        }
+        try (var in = Files.newInputStream(file)) {
+            String start = new String(in.readNBytes(TITLE.length()), StandardCharsets.ISO_8859_1);
+            return start.isEmpty() || start.equals(TITLE);
+        }
     }
 
     private RunbookFacts.Backups backups(Cluster cluster, StoreChoice store, VerifyingKey key)
