@@ -22,13 +22,25 @@
     {{- $problems = append $problems "cluster.spec.backup.store: required, for example s3://etcd-backups; to repair a StatefulSet without backups, set rbac.restoreStatefulSet=true instead" }}
   {{- end }}
 {{- end }}
+{{- $temporary := list }}
+{{- range .Values.extraVolumes }}
+  {{- if or (hasKey . "emptyDir") (hasKey . "ephemeral") (eq (len .) 1) }}
+    {{- /* Kubernetes makes an emptyDir of a volume that has only a name. */}}
+    {{- $temporary = append $temporary .name }}
+  {{- end }}
+{{- end }}
 {{- range $value, $url := dict "store" $store "secondary.store" (dig "backup" "secondary" "store" "" $spec) }}
   {{- $durable := not (hasPrefix "file://" $url) }}
+  {{- $innermost := "" }}
   {{- range $.Values.extraVolumeMounts }}
-    {{- $durable = or $durable (hasPrefix (printf "file://%s/" (clean .mountPath)) (print $url "/")) }}
+    {{- $mount := printf "file://%s/" (clean .mountPath) }}
+    {{- if and (hasPrefix $mount (print $url "/")) (gt (len $mount) (len $innermost)) }}
+      {{- $innermost = $mount }}
+      {{- $durable = not (has .name $temporary) }}
+    {{- end }}
   {{- end }}
   {{- if not $durable }}
-    {{- $problems = append $problems (printf "cluster.spec.backup.%s: %s would be deleted with the pod; use s3://, azure://, or a directory in extraVolumeMounts" $value $url) }}
+    {{- $problems = append $problems (printf "cluster.spec.backup.%s: %s would be deleted with the pod; use s3://, azure://, or a directory on a persistent volume in extraVolumeMounts" $value $url) }}
   {{- end }}
 {{- end }}
 

@@ -418,6 +418,19 @@ class HelmChartTest {
         assertThat(run.expect(1).err()).contains(expected);
     }
 
+    @Test
+    void acceptsADirectoryStoreOnlyOnAPersistentVolume() {
+        String template =
+                "helm template prod $CHART -f endpoints --set"
+                        + " cluster.spec.backup.store=file:///b/etcd --set-json"
+                        + " 'extraVolumeMounts=[{\"name\":\"b\",\"mountPath\":\"/b\"}]' --set-json"
+                        + " 'extraVolumes=[{\"name\":\"b\",%s}]'";
+
+        workstation.succeed(template.formatted("\"persistentVolumeClaim\":{\"claimName\":\"b\"}"));
+        assertThat(workstation.run(template.formatted("\"emptyDir\":{}")).expect(1).err())
+                .contains("file:///b/etcd would be deleted with the pod");
+    }
+
     private static void assertHasNoPrivileges(JsonNode pod) {
         assertThat(pod.path("containers").values())
                 .singleElement()
