@@ -216,6 +216,8 @@ class TakeoverIT {
                         .required("id")
                         .asString();
 
+        old.run(adopt("--trust", signer(old), "--leaked-since", leak))
+                .expectRefusal(2, "already owns the backups", "quorate certs rotate-signing-key");
         assertThat(next.succeed(adopt("--trust", signer(old), "--leaked-since", leak)).err())
                 .contains(forged);
 

@@ -123,7 +123,20 @@ class ConnectionOptionsTest {
     }
 
     @Test
-    void dropsTlsFilesForPlainHttp() {
+    void refusesTlsFlagsForPlainHttp() {
+        assertThat(
+                        catchThrowableOfType(
+                                OperatorException.class,
+                                () ->
+                                        resolve(
+                                                VARIABLES,
+                                                "--endpoints=http://a:2379",
+                                                "--cacert=ca.pem")))
+                .hasMessageContaining("need https:// endpoints");
+    }
+
+    @Test
+    void dropsTlsFilesOfTheEnvironmentForPlainHttp() {
         var resolved = resolve(VARIABLES, "--endpoints=http://a:2379");
 
         assertThat(resolved.spec().caFile()).isEmpty();

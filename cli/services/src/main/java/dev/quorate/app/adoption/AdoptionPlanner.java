@@ -21,6 +21,7 @@ import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.repository.EndorsementScan;
 import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.claim.SettingsGate;
@@ -191,6 +192,9 @@ public final class AdoptionPlanner {
         Optional<InheritedBackups> takeover = Optional.empty();
         if (!trust.isEmpty()) {
             takeover = existing.check(name, store.get(), trust, progress);
+            if (takeover.isEmpty()) {
+                requireNoIgnoredLeak(name, trust);
+            }
         }
         Optional<ClusterSpec> signed = takeover.flatMap(InheritedBackups::spec);
         if (takeover.isEmpty() && !active && registry.adoptedBefore(name).isPresent()) {
@@ -201,6 +205,27 @@ public final class AdoptionPlanner {
             store = Optional.of(store.get().writingAs(earlier.get()));
         }
         return new Baseline(name, stored, active, signed, store, trust, takeover, Optional.empty());
+    }
+
+    /// Refuses `--leaked-since` for backups that this manager owns, unless the command completes a
+    /// takeover that has replaced the named key and has taken no backup yet.
+    private void requireNoIgnoredLeak(String name, Trust trust) throws IOException {
+        if (trust.leakedSince().isEmpty() || clusters.registry().adoptedBefore(name).isEmpty()) {
+            return;
+        }
+        String own = existing.storedSigner(name).verifyingKey().fingerprint();
+        boolean replaced = !trust.fingerprints().stream().allMatch(own::equals);
+        if (replaced
+                && LatestBackup.read(clusters.managerState().clusterDirectory(name)).isEmpty()) {
+            return;
+        }
+        throw ErrorCode.USAGE.error(
+                "--leaked-since applies only to a takeover, and this manager already owns the"
+                        + " backups",
+                Subcommand.CERTS_ROTATE_SIGNING_KEY
+                        .on(name)
+                        .with("--leaked-since", trust.leakedSince().get())
+                        .comment("replaces the key, and excludes the objects since then"));
     }
 
     /// Like [#baseline], for a kit whose signing key this state lacks. The settings come from the
@@ -435,8 +460,8 @@ public final class AdoptionPlanner {
         Optional<Instant> leakedSince = baseline.trust().leakedSince();
         if (leakedSince.isPresent() && takeover.isEmpty()) {
             warnings.add(
-                    "--leaked-since has no effect, because this manager already owns the backups;"
-                            + " to exclude objects now, run: "
+                    "an interrupted takeover has already replaced the signing key; if it ran"
+                            + " without --leaked-since, also run: "
                             + Subcommand.CERTS_ROTATE_SIGNING_KEY
                                     .on(spec.name())
                                     .with("--leaked-since", leakedSince.get())

@@ -126,6 +126,12 @@ public final class ConnectionSettings {
         var hasFiles = ca.isPresent() || cert.isPresent();
         List<URI> endpoints = endpoints(hasFiles);
         var tls = endpoints.getFirst().getScheme().equals("https");
+        if (!tls && (flags.caFile().isPresent() || flags.certFile().isPresent())) {
+            throw usage(
+                    "--cacert and --cert need https:// endpoints: %s would get passwords and data in plain text"
+                            .formatted(endpoints.getFirst()),
+                    Remedy.check("use https:// endpoints, or remove --cacert, --cert and --key"));
+        }
         if (!tls && hasFiles) {
             notes.add("the TLS files are not used, because the endpoints use http://");
             ca = Optional.empty();

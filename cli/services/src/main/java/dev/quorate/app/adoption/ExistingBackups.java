@@ -170,7 +170,7 @@ public final class ExistingBackups {
                         .equals(Optional.of(address));
     }
 
-    private SigningKey storedSigner(String name) throws IOException {
+    SigningKey storedSigner(String name) throws IOException {
         StoredClusterState state = clusters.managerState().clusterDirectory(name);
         return ClusterPki.open(state.pki()).signer();
     }
