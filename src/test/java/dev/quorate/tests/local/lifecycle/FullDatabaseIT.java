@@ -33,6 +33,7 @@ class FullDatabaseIT {
         var file = Files.writeString(directory.resolve("full.yaml"), specification());
         QUORATE.succeed("cluster", "create", "full", "-f", file.toString());
         cluster = QUORATE.cluster("full", "3.6.16");
+        QUORATE.succeed("etcdctl", "-c", "full", "--", "put", "kept", "1");
     }
 
     @Test
@@ -57,9 +58,19 @@ class FullDatabaseIT {
                 .contains("Next: quorate cluster defrag -c full\n");
 
         etcdctl("del", "--prefix", "key-");
+        QUORATE.run("cluster", "defrag", "-c", "full", "--yes")
+                .expectRefusal(6, "no backup has", "quorate backup now -c full", "--compact");
+        long saved =
+                QUORATE.succeed("backup", "now", "-c", "full", "-o", "json")
+                        .json()
+                        .findValue("revision")
+                        .asLong();
+        etcdctl("del", "kept");
         assertThat(QUORATE.run("cluster", "defrag", "-c", "full").expect(7).err())
                 .contains(
-                        "archiving is disabled", "Compact the history to revision", "ALL REQUESTS");
+                        "no backup has the later history",
+                        "Compact the history to revision " + saved + ":",
+                        "ALL REQUESTS");
         QUORATE.succeed("cluster", "defrag", "-c", "full", "--yes");
         assertThat(fill()).isGreaterThan(VALUES_MAX / 4);
     }

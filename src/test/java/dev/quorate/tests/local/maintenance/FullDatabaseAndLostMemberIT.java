@@ -52,6 +52,9 @@ class FullDatabaseAndLostMemberIT {
             cluster.wipe("local-3");
 
             followFirstStep("quorate member replace prod-3 -c prod");
+            quorate.run("cluster", "defrag", "-c", "prod", "--yes")
+                    .expectRefusal(6, "quorate backup now -c prod");
+            quorate.succeed("backup", "now", "-c", "prod");
             followFirstStep("quorate cluster defrag -c prod");
 
             assertThat(client.put("/small", new byte[1])).isPositive();

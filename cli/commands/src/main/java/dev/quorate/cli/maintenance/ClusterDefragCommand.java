@@ -21,7 +21,7 @@ import java.util.Optional;
             "Free unused database space, and recover from a full quota",
             "Defragments one member at a time, followers first. A member serves no requests during"
                 + " its turn. If etcd has raised a NOSPACE alarm, this also compacts the history"
-                + " that the archive has stored, and disarms the alarm."
+                + " that the backups have, and disarms the alarm."
         },
         footer = {
             "  quorate cluster defrag -c prod",
@@ -46,8 +46,8 @@ public final class ClusterDefragCommand extends ChangeCommand {
             names = "--compact",
             negatable = true,
             description =
-                    "Discard etcd's history first, as far as it is archived (default: only with a"
-                            + " NOSPACE alarm).")
+                    "Discard etcd's history first: as far as it is archived, or all of it if"
+                            + " archiving is disabled.")
     private @Nullable Boolean compact;
 
     @Override

@@ -10,6 +10,7 @@ import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.ArchiverHeartbeat;
+import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.observe.ClusterView;
@@ -66,11 +67,9 @@ public final class DefragService {
             throws IOException, InterruptedException {
         var revision = view.revision();
         if (cluster.spec().backup().archive().isEmpty()) {
-            progress.warning(
-                    "archiving is disabled, so compacted revisions can be restored only"
-                            + " from existing snapshots");
-            return revision;
+            return required ? revision : backedUp(cluster, revision, progress);
         }
+
         var clusterId = new ClusterId(view.membership().orElseThrow().clusterId());
         try (var _ = progress.task("Waiting for the archive to reach revision " + revision)) {
             Deadline.after(ARCHIVE_WAIT)
@@ -106,6 +105,43 @@ public final class DefragService {
             progress.warning(problem);
             progress.next(remedy);
         }
+        return limit;
+    }
+
+    /// Returns the revision of the last snapshot. Without an archive, only `--compact` discards the
+    /// later history.
+    private static long backedUp(Cluster cluster, long revision, ProgressListener progress)
+            throws IOException {
+        // A snapshot that is ahead of the cluster has the history from before a rollback.
+        long limit =
+                LatestBackup.read(cluster.state())
+                        .map(LatestBackup::revision)
+                        .filter(saved -> saved <= revision)
+                        .orElse(0L);
+        if (limit == revision) {
+            return limit;
+        }
+
+        Remedy defragment = Subcommand.CLUSTER_DEFRAG.on(cluster.name());
+        Remedy remedy =
+                Subcommand.BACKUP_NOW
+                        .on(cluster.name())
+                        .comment("saves the history")
+                        .then(defragment)
+                        .or(
+                                defragment
+                                        .with("--compact")
+                                        .comment("gives up the history that no backup has"));
+        if (limit == 0) {
+            throw ErrorCode.UNSAFE.error(
+                    "cannot compact: archiving is disabled, and no backup has the cluster's"
+                            + " history",
+                    remedy);
+        }
+        progress.warning(
+                "compacting only to revision %d of %d: archiving is disabled, and no backup has the later history"
+                        .formatted(limit, revision));
+        progress.next(remedy);
         return limit;
     }
 
