@@ -13,6 +13,10 @@ public enum SafetyCheck {
     SILENT_MEMBERS,
     /// The cluster has keys in the v2 store, which no backup contains.
     V2_KEYS,
+    /// The cluster has authentication, and the restored data has none.
+    AUTH_OFF,
+    /// The restored Secrets may need an encryption key that the API servers no longer have.
+    RETIRED_KEYS,
     /// The running cluster does not continue the backups that a plan was made from.
     DIFFERENT_DATA,
     /// A known fault would keep a stopped member from starting again.

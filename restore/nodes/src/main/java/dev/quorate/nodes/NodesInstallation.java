@@ -108,6 +108,11 @@ public final class NodesInstallation implements Installation {
         }
 
         @Override
+        public Optional<String> missingKeys() {
+            return rebuild.missingKeys();
+        }
+
+        @Override
         public void requireConsent() {
             rebuild.requireConsent();
         }

@@ -101,6 +101,9 @@ public class KubeadmRebuildIT {
             assertThat(run(next, "cluster status prod -o wide").words())
                     .doesNotContain("control plane files");
 
+            run(next, RESTORE + "--to-backup " + early + " --dry-run")
+                    .expectRefusal(6, "--recovery-kit", "--override retired-keys");
+
             rebuildsOneNodeWithExpiredCertificates(RESTORE + "--to-backup " + early + identity);
         }
     }

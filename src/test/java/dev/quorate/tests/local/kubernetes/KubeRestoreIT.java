@@ -110,6 +110,8 @@ class KubeRestoreIT {
                                 .out())
                 .contains("namespace shop");
 
+        Instant deletedBy = Instant.now();
+        awaitArchive();
         restore("-n", "shop").expect(7);
         var withoutKey =
                 quorate.run(
@@ -157,7 +159,9 @@ class KubeRestoreIT {
                         "--prefix",
                         "/registry/secrets/shop/",
                         "--before-delete",
-                        "/registry/namespaces/shop");
+                        "/registry/namespaces/shop",
+                        "--deleted-before",
+                        deletedBy.toString());
         assertThat(keys.out()).contains("/registry/secrets/shop/db");
         assertThat(keys.err()).contains("Kubernetes began to delete the object");
     }
@@ -259,8 +263,10 @@ class KubeRestoreIT {
         delete("-n", "data", "job/import", "namespace/data");
         delete("pv", "lost");
 
-        var restored = run(RemedyJson.text(incident("namespace data").path("restore"))).expect(0);
+        var restored = run(RemedyJson.text(incident("namespace data").path("restore"))).expect(3);
 
+        assertThat(restored.out())
+                .containsPattern("Not as in the backup: .*persistentvolumeclaims/lost");
         assertThat(restored.err())
                 .contains("persistentvolumeclaims/lost: starts empty")
                 .containsPattern("skip +data +pods/done +finished");
@@ -340,7 +346,7 @@ class KubeRestoreIT {
                 "-p",
                 "{\"metadata\": {\"ownerReferences\": [{\"apiVersion\": \"v1\", \"kind\": \"Service\", \"name\": \"new\", \"uid\": %s}]}}"
                         .formatted(get("single", "service/new").at("/metadata/uid")));
-        assertThat(restore("service/old", "-n", "single", "--yes").expect(0).err())
+        assertThat(restore("service/old", "-n", "single", "--yes").expect(3).err())
                 .contains("gets a new cluster IP", "gets a new node port");
 
         var owned = get("single", "configmap/owned");
@@ -689,7 +695,7 @@ class KubeRestoreIT {
                                 + " NodePort, clusterIP: 10.96.0.78, ports: [{port: 80, nodePort:"
                                 + " 30011}]}}"));
 
-        var restored = restore("service/old", "-n", "ports", "--yes").expect(0);
+        var restored = restore("service/old", "-n", "ports", "--yes").expect(3);
 
         var spec = get("ports", "service/old").path("spec");
         assertThat(spec.at("/ports/1/nodePort").asInt()).isEqualTo(30012);
@@ -708,7 +714,7 @@ class KubeRestoreIT {
         plane.kubectl("delete", "ipaddress", "10.96.0.88", "fd00:96::88", "--ignore-not-found");
         plane.apply(documents("pairs", service.formatted("new", "10.96.0.89")));
 
-        var restored = restore("service/old", "-n", "pairs", "--yes").expect(0);
+        var restored = restore("service/old", "-n", "pairs", "--yes").expect(3);
 
         // The API server leaks the free address of a refused pair only sometimes. The cause shows
         // every time that Quorate did not request the pair.
@@ -750,6 +756,9 @@ class KubeRestoreIT {
                         .replaceFirst("(?s).*next:  kubectl (.*?)  #.*", "$1")
                         .replace("'", "")
                         .split(" "));
+        // The backups have the new namespace, and the cluster is ahead of them again.
+        awaitArchive();
+        prod.put("/marker", "");
         restore("-n", "policy", "--yes").expect(0);
     }
 

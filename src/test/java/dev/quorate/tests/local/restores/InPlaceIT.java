@@ -410,6 +410,26 @@ class InPlaceIT {
     }
 
     @Test
+    void turnsAuthenticationOffOnlyWithAnOverride() throws Exception {
+        var cluster = quorate.create("dev", 1, VERSION);
+        String restore = restoreOfSnapshotFile(cluster);
+        for (var command :
+                List.of("user add root:secret", "user grant-role root root", "auth enable")) {
+            cluster.etcdctl(cluster.endpoints().getFirst(), words(command));
+        }
+
+        quorate.run(words(restore))
+                .expectRefusal(6, "turn authentication off", "--override auth-off");
+        quorate.succeed(words("backup now -c dev"));
+        cluster.wipe("local-1");
+        quorate.run(words(restore)).expectRefusal(6, "turn authentication off");
+
+        quorate.succeed(words(restore + " --override auth-off --reason test"));
+        assertThat(cluster.etcdctl(cluster.endpoints().getFirst(), "auth", "status"))
+                .contains("Status: false");
+    }
+
+    @Test
     void recoversQuorumWithAuthenticationAndWithoutAnyBackupOnOldestEtcd() throws Exception {
         var cluster = quorate.create("dev", 3, "3.4.23");
         var survivor = cluster.endpoints().getLast();

@@ -137,7 +137,7 @@ class RestoredLoginIT {
 
     @ParameterizedTest
     @FieldSource("dev.quorate.tests.local.adoption.PasswordAndTlsIT#VERSIONS")
-    void saysThatABackupWithoutAuthenticationTurnsItOff(String version) throws Exception {
+    void needsNoLoginForABackupWithoutAuthentication(String version) throws Exception {
         start(version);
         backUp();
         etcd.enableAuth();
@@ -151,11 +151,7 @@ class RestoredLoginIT {
         cluster.close();
         cluster = services().clusters().open("prod");
 
-        assertThat(plan(/* continued= */ true).notes())
-                .singleElement()
-                .asString()
-                .containsIgnoringCase("authentication")
-                .contains(" off");
+        assertThat(plan(/* continued= */ true).checked()).isFalse();
         assertThat(downloads).isZero();
         etcd.restore(snapshot);
         assertQuorateCanVerify();

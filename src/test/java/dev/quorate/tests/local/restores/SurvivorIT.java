@@ -338,6 +338,13 @@ class SurvivorIT {
         Directories.delete(cluster.dataDirectory("local-1").resolve("member/wal"));
 
         assertSource(run(PLAN + " -o json").expect(0).json(), "dev-1", last, "exact-to-revision");
+        Path data = cluster.dataDirectory("local-1");
+        Path rescued = quorate.stateRoot().resolve("rescued.db");
+        String restore =
+                "restore run --yes --to-file %s/out.db --from-file ".formatted(quorate.stateRoot());
+        run(restore + data).expectRefusal(6, "may be missing", "quorate dr rescue " + data);
+        run("dr rescue %s --to-file %s".formatted(data, rescued)).expect(3);
+        run(restore + rescued).expect(0);
     }
 
     private void assertHasExactlyTheAcknowledgedWrites(CreatedCluster cluster) throws Exception {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 
+import dev.quorate.backup.snapshot.SnapshotBuilder;
 import dev.quorate.backup.snapshot.SnapshotBytes;
 import dev.quorate.manager.etcd.proto.CompactionRequest;
 import dev.quorate.manager.etcd.proto.DeleteRangeRequest;
@@ -13,6 +14,7 @@ import dev.quorate.tests.support.EtcdTestBinaries;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.PlainMember;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -60,6 +62,12 @@ class CollapsedDatabaseIT {
                 .expectRefusal(13, "before the compact revision " + KEYS / 2, rescue);
         assertThat(verify(collapse(uncompacted, true)).expect(3).err())
                 .contains("keys may be missing", "revisions up to " + (KEYS + 1));
+        Path doubtful = Files.copy(collapse(uncompacted, true), directory.resolve("doubtful.db"));
+        Path rescued = directory.resolve("rescued.db");
+        String restore = "restore run --yes --to-file %s/out.db --from-file ".formatted(directory);
+        run(restore + doubtful).expectRefusal(6, "keys may be missing", "quorate dr rescue");
+        run("dr rescue %s --to-file %s".formatted(doubtful, rescued)).expect(3);
+        run(restore + rescued).expect(0);
         var elsewhere = Files.move(collapse(uncompacted, false), directory.resolve("db"));
         assertThat(verify(elsewhere).expectRefusal(13, "skips from revision 1 to").err())
                 .contains("quorate dr rescue %s --to-file rescued.db".formatted(elsewhere));
@@ -77,9 +85,24 @@ class CollapsedDatabaseIT {
             verify(member.snapshot(directory.resolve("emptied.db"))).expect(0);
         }
 
-        var result = verify(directory.resolve("etcd/data/member/snap/db")).expect(0);
+        Path database = directory.resolve("etcd/data/member/snap/db");
+        var result = verify(Files.copy(database, directory.resolve("copy.db"))).expect(0);
 
         assertThat(result.out()).contains("revision %d, 0 keys".formatted(KEYS + 2));
+    }
+
+    @Test
+    void restoresTheRescueOfAHistoryThatEndsBeforeItsCompactRevision() throws IOException {
+        var builder = SnapshotBuilder.empty().put(2, 0, "key", 2, 1, "value").compacted(10, 10);
+        builder.record("meta", "storageVersion", SnapshotBuilder.utf8("3.6.0"));
+        Path file = Files.write(directory.resolve("short.db"), builder.build().array());
+        Path rescued = directory.resolve("rescued.db");
+        String restore = "restore run --yes --to-file %s/out.db --from-file ".formatted(directory);
+
+        run(restore + file).expectRefusal(6, "before the compact revision");
+        assertThat(run("dr rescue %s --to-file %s".formatted(file, rescued)).expect(3).words())
+                .contains("keys may be missing");
+        run(restore + rescued).expect(0);
     }
 
     private PlainMember filledMember(String version) throws IOException {
@@ -113,8 +136,12 @@ class CollapsedDatabaseIT {
     }
 
     private CommandRun verify(Path file) {
+        return run("snapshot verify " + file);
+    }
+
+    private CommandRun run(String command) {
         var environment = Map.of("TMPDIR", directory.toString());
         return new InProcessCli(directory.resolve("home"), InstantSource.system(), environment)
-                .run("snapshot", "verify", file.toString());
+                .run(command.split(" "));
     }
 }

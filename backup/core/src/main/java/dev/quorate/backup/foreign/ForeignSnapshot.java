@@ -31,6 +31,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
@@ -44,13 +45,15 @@ import java.util.stream.Stream;
 /// @param packaging the compression and archive formats of `file`, outermost first
 /// @param entry the name of the snapshot in its archive
 /// @param modified the file's modification time; a snapshot does not record when it was taken
+/// @param missingWrites why the database may lack acknowledged writes
 public record ForeignSnapshot(
         Path file,
         Path database,
         List<String> packaging,
         Optional<String> entry,
         Instant modified,
-        SnapshotReport report) {
+        SnapshotReport report,
+        List<MissingWrites> missingWrites) {
     private static final Corruption OTHER_PROGRAM =
             new Corruption(Kind.NOT_A_SNAPSHOT, 0, "it is the bbolt database of another program");
 
@@ -62,7 +65,14 @@ public record ForeignSnapshot(
     public static ForeignSnapshot open(
             Path path, TemporaryDirectory temporary, TransferListener listener)
             throws IOException, InterruptedException {
-        Path file = SnapshotFolder.resolve(path, listener);
+        return open(SnapshotFolder.resolve(path, listener), temporary, listener);
+    }
+
+    /// Opens a file that has been found already.
+    public static ForeignSnapshot open(
+            SnapshotFolder.Found found, TemporaryDirectory temporary, TransferListener listener)
+            throws IOException, InterruptedException {
+        Path file = found.file();
         if (Files.notExists(file)) {
             throw ErrorCode.FILE_NOT_FOUND.error(
                     file + " does not exist",
@@ -79,10 +89,6 @@ public record ForeignSnapshot(
                     Files.getLastModifiedTime(file).toInstant().truncatedTo(ChronoUnit.MILLIS);
             var unpacked = SnapshotUnpacker.unpack(file, temporary, listener);
             database = unpacked.database();
-            dataDirectory(file)
-                    .map(directory -> directory.resolve("member/wal"))
-                    .filter(Files::isDirectory)
-                    .ifPresent(log -> IgnoredParts.warnOfLog(log, listener));
             listener.started("checking " + file.getFileName(), 0);
             try (var snapshot = SnapshotFile.open(database)) {
                 return switch (snapshot.verify(TrailerRule.OPTIONAL)) {
@@ -93,7 +99,8 @@ public record ForeignSnapshot(
                                     unpacked.layers(),
                                     unpacked.entry(),
                                     modified,
-                                    report);
+                                    report,
+                                    missingWrites(found, unpacked, report));
                     case SnapshotVerdict.Corrupt(var findings) ->
                             throw refusal(file, database, cause(snapshot, findings.getFirst()));
                 };
@@ -101,6 +108,41 @@ public record ForeignSnapshot(
         } catch (SnapshotException unusable) {
             throw refusal(file, database, unusable.finding());
         }
+    }
+
+    private static List<MissingWrites> missingWrites(
+            SnapshotFolder.Found found, SnapshotUnpacker.Unpacked unpacked, SnapshotReport report) {
+        Path file = found.file();
+        Path source = dataDirectory(file).orElse(file);
+        var reasons = new ArrayList<MissingWrites>();
+        // A checksum marks a snapshot that etcd has streamed, to which no log belongs.
+        if (!report.trailerPresent()) {
+            if (unpacked.hasLog()) {
+                reasons.add(
+                        MissingWrites.logInArchive(
+                                file, unpacked.layers().contains(Wrapper.ZIP.label())));
+            } else if (file.toAbsolutePath().endsWith("snap/db")
+                    && Files.isDirectory(file.resolveSibling("../wal"))) {
+                reasons.add(MissingWrites.logInDataDirectory(source));
+            } else {
+                found.folderWithLog().map(MissingWrites::logElsewhere).ifPresent(reasons::add);
+            }
+        }
+        for (Corruption warning : report.warnings()) {
+            if (warning.kind() == Kind.REVISIONS_MISSING) {
+                reasons.add(MissingWrites.rescuable(warning.detail(), source));
+            }
+        }
+        return reasons;
+    }
+
+    /// Returns all doubts about the database.
+    public List<String> warnings() {
+        return Stream.concat(
+                        missingWrites.stream().map(MissingWrites::problem),
+                        report.warnings().stream().map(Corruption::detail))
+                .distinct()
+                .toList();
     }
 
     /// Tells the bbolt database of another program, such as containerd, from a damaged snapshot.

@@ -32,14 +32,9 @@ final class IgnoredParts {
                     "only the snapshot in %s is used; ignored: %s%s"
                             .formatted(input, String.join(", ", names), more));
         }
-        if (hasLog) {
-            warnOfLog(input, listener);
-        }
     }
 
-    static void warnOfLog(Path place, NoticeListener listener) {
-        listener.warning(
-                "the write-ahead log in %s is ignored, so the last acknowledged writes may be missing; a restore or a rescue from the data directory includes them"
-                        .formatted(place));
+    boolean hasLog() {
+        return hasLog;
     }
 }

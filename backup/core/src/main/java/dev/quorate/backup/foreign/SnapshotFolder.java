@@ -35,19 +35,31 @@ public final class SnapshotFolder {
         this.folder = folder;
     }
 
+    /// A snapshot file.
+    ///
+    /// @param folderWithLog the folder, if it has a write-ahead log outside the file's data
+    ///   directory
+    public record Found(Path file, Optional<Path> folderWithLog) {
+        public static Found alone(Path file) {
+            return new Found(file, Optional.empty());
+        }
+    }
+
     /// Returns the snapshot file in a folder and warns of the other files. Returns any other path
     /// unchanged.
     ///
     /// @throws OperatorException if the folder has no snapshot or several
-    public static Path resolve(Path path, NoticeListener listener) throws IOException {
+    public static Found resolve(Path path, NoticeListener listener) throws IOException {
         if (!Files.isDirectory(path)) {
-            return path;
+            return Found.alone(path);
         }
         var search = new SnapshotFolder(path);
         search.collect(path);
         Path snapshot = search.choose();
-        search.reportIgnored(snapshot, listener);
-        return snapshot;
+        listener.note("Using " + Text.printable(snapshot.toString()));
+        IgnoredParts ignored = search.besides(snapshot);
+        ignored.report(path, listener);
+        return ignored.hasLog() ? new Found(snapshot, Optional.of(path)) : Found.alone(snapshot);
     }
 
     private void collect(Path directory) throws IOException {
@@ -98,8 +110,7 @@ public final class SnapshotFolder {
         return unreadable.orElseThrow(() -> refusal("has no readable etcd snapshot"));
     }
 
-    private void reportIgnored(Path snapshot, NoticeListener listener) {
-        listener.note("Using " + Text.printable(snapshot.toString()));
+    private IgnoredParts besides(Path snapshot) {
         // The reader of a member's database decides about the rest of its directory.
         Path own = ForeignSnapshot.dataDirectory(snapshot).orElse(snapshot.toAbsolutePath());
         var ignored = new IgnoredParts();
@@ -108,7 +119,7 @@ public final class SnapshotFolder {
                 ignored.add(name(part));
             }
         }
-        ignored.report(folder, listener);
+        return ignored;
     }
 
     private String name(Path file) {

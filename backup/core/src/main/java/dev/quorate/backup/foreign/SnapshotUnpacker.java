@@ -65,7 +65,8 @@ final class SnapshotUnpacker {
     /// @param database the original file if it needed no unpacking
     /// @param layers the formats that were removed, outermost first
     /// @param entry the name of the snapshot in its archive
-    record Unpacked(Path database, List<String> layers, Optional<String> entry) {}
+    /// @param hasLog whether the archive also has a write-ahead log
+    record Unpacked(Path database, List<String> layers, Optional<String> entry, boolean hasLog) {}
 
     /// A wrapper that may have the snapshot in it.
     ///
@@ -143,7 +144,7 @@ final class SnapshotUnpacker {
                     "the %s file contains no bbolt database".formatted(layers.getLast().label()));
         }
         ignored.report(file, listener);
-        return new Unpacked(database.orElse(file), labels(), entry);
+        return new Unpacked(database.orElse(file), labels(), entry, ignored.hasLog());
     }
 
     private List<String> labels() {

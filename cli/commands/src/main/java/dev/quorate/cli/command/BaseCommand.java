@@ -209,7 +209,8 @@ public abstract class BaseCommand
         terminal().warning("the result is unverified, because " + cause);
     }
 
-    /// Returns whether the result rests on a signing key that only the store attests to.
+    /// Returns whether the result rests on doubtful input, such as a signing key that only the
+    /// store attests to.
     public final boolean unverified() {
         return unverified;
     }

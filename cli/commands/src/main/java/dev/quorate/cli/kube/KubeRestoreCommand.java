@@ -40,8 +40,8 @@ import java.util.stream.Stream;
             "Re-create a deleted namespace or object through the API server",
             "Without a target, uses the last revision before the deletion began. Existing objects"
                 + " are not changed, so the command is safe to run again. --dry-run also validates"
-                + " the objects on the server. Exits with code 3 if an object cannot be read or is"
-                + " rejected."
+                + " the objects on the server. Exits with code 3 if an object cannot be read, is"
+                + " rejected, or differs from the backup."
         },
         footer = {
             "  quorate kube restore -c prod --namespace shop --kubeconfig admin.conf",
@@ -164,7 +164,7 @@ public final class KubeRestoreCommand extends BaseCommand {
                 }
                 terminal.print(result, output.format, this::printSummary);
                 plan.restorer().remedies().forEach(terminal::next);
-                return result.count(Action.FAILED) > 0 ? ExitCode.WARNINGS : ExitCode.DONE;
+                return result.exact() ? ExitCode.DONE : ExitCode.WARNINGS;
             }
         }
     }
@@ -248,6 +248,15 @@ public final class KubeRestoreCommand extends BaseCommand {
                                         result.count(Action.VALIDATED))
                         : "Created " + Text.count(result.count(Action.CREATED), "object");
         terminal().data(done + "; " + result.others());
+        List<String> different =
+                result.items().stream()
+                        .filter(ObjectOutcome::differs)
+                        .map(ObjectOutcome::object)
+                        .toList();
+        if (!different.isEmpty()) {
+            terminal()
+                    .data(Text.printable("Not as in the backup: " + String.join(", ", different)));
+        }
         result.items().stream()
                 .filter(item -> item.action() == Action.FAILED)
                 .forEach(item ->

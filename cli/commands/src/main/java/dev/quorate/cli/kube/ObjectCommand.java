@@ -154,7 +154,8 @@ abstract class ObjectCommand extends BaseCommand {
     final <T> T withScope(@Nullable Path file, Reader<BackupScope, T> reader)
             throws IOException, InterruptedException {
         if (file != null) {
-            try (var staged = services().snapshotFiles().stage(file, terminal())) {
+            try (var staged = services().snapshotFiles().stageAsItIs(file, terminal())) {
+                staged.missingWrites().forEach(missing -> markUnverified(missing.problem() + "."));
                 return reader.read(staged.scope());
             }
         }
@@ -203,7 +204,10 @@ abstract class ObjectCommand extends BaseCommand {
     private KeyRestoreService.Selection select(BackupScope scope, RestoreTarget target)
             throws IOException, InterruptedException {
         try {
-            return services().keyRestores(scope).select(target, KeyScope.all(), terminal());
+            ObjectDecoder decoder = saved == null ? ObjectDecoder.DEFAULT : saved;
+            return services()
+                    .keyRestores(scope)
+                    .selectExisting(target, KeyScope.all(), decoder, terminal());
         } catch (OperatorException refused) {
             throw refused.withRemedy(
                     refused.remedy().renaming("--to-revision", revisionOption(target)));

@@ -60,6 +60,8 @@ public final class OverrideOptions {
                     "leave lost hosts as they are; risks a split brain if they still serve clients";
             case SILENT_MEMBERS -> "stop members that run but do not respond";
             case V2_KEYS -> "leave keys of the v2 store behind";
+            case AUTH_OFF -> "turn authentication off";
+            case RETIRED_KEYS -> "restore Secrets that may be unreadable";
             case DIFFERENT_DATA -> "replace data that differs from its backups";
             case PREFLIGHT -> "stop a member despite a known fault";
             case KUBERNETES_KEYS -> "write the keys of Kubernetes objects";

@@ -42,6 +42,8 @@ import java.util.List;
     SafetyCheck.UNREACHABLE_HOSTS,
     SafetyCheck.SILENT_MEMBERS,
     SafetyCheck.V2_KEYS,
+    SafetyCheck.AUTH_OFF,
+    SafetyCheck.RETIRED_KEYS,
     SafetyCheck.DIFFERENT_DATA,
     SafetyCheck.PREFLIGHT
 })

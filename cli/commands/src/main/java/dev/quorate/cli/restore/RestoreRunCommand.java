@@ -49,6 +49,8 @@ import java.util.Optional;
     SafetyCheck.UNREACHABLE_HOSTS,
     SafetyCheck.SILENT_MEMBERS,
     SafetyCheck.V2_KEYS,
+    SafetyCheck.AUTH_OFF,
+    SafetyCheck.RETIRED_KEYS,
     SafetyCheck.DIFFERENT_DATA,
     SafetyCheck.PREFLIGHT
 })

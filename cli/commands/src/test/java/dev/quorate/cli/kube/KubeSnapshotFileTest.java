@@ -97,6 +97,19 @@ class KubeSnapshotFileTest {
     }
 
     @Test
+    void warnsOfAFileThatMayLackKeys() throws Exception {
+        var builder = objects().record("meta", "storageVersion", SnapshotBuilder.utf8("3.6.0"));
+        Path file =
+                Files.write(directory.resolve("short.db"), builder.compacted(9, 9).build().array());
+
+        var listed =
+                quorate.run("kube", "list", "widget", "--from-file", file.toString()).expect(3);
+
+        assertThat(listed.out()).contains("gear");
+        assertThat(listed.err()).contains("keys may be missing");
+    }
+
+    @Test
     void reportsUnknownFields() {
         var printed = quorate.run("kube", "get", "cm/newer", "--from-file", later).expect(3);
 

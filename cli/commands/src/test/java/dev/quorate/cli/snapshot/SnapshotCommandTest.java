@@ -215,9 +215,48 @@ class SnapshotCommandTest {
         assertThat(shell("tar -czf etcd.tgz etcd")).isZero();
 
         for (String input : List.of("etcd.tgz", "etcd", "etcd/member/snap/db")) {
-            assertThat(snapshot("verify", directory.resolve(input).toString()).expect(0).err())
+            assertThat(snapshot("verify", directory.resolve(input).toString()).expect(3).err())
                     .containsOnlyOnce("the write-ahead log");
         }
+    }
+
+    @Test
+    void restoresNoArchiveOrFolderWhoseLogWouldBeIgnored() throws Exception {
+        Path copy = Files.createDirectories(directory.resolve("copy/log"));
+        Files.write(copy.resolveSibling("db"), copied());
+        Files.write(copy.resolve("0-0.wal"), TEXT);
+        assertThat(shell("tar -czf copy.tgz copy")).isZero();
+
+        String advice = restore("copy.tgz").expectRefusal(6, "the write-ahead log").err();
+        assertThat(shell(advice.substring(advice.indexOf("mkdir")))).isZero();
+        restore("copy.tgz.unpacked").expectRefusal(6, "member/wal");
+        restore("copy/db").expect(0);
+    }
+
+    @Test
+    void restoresNoFileThatMayLackKeys() throws Exception {
+        var builder = SnapshotBuilder.empty().put(2, 0, "key", 2, 1, "value").compacted(10, 10);
+        builder.record("meta", "storageVersion", SnapshotBuilder.utf8("3.6.0"));
+        Path file = Files.write(directory.resolve("db"), builder.build().array());
+
+        restore("db").expectRefusal(6, "keys may be missing", "quorate dr rescue");
+        assertThat(directory.resolve("restored.db")).doesNotExist();
+        var shell = new Shell(directory.resolve("importing"));
+        shell.register("dev");
+        shell.run("backup", "import", file.toString(), "-c", "dev")
+                .expectRefusal(6, "keys may be missing");
+    }
+
+    private Shell.Result restore(String input) {
+        return new Shell(directory.resolve("restoring"))
+                .run(
+                        "restore",
+                        "run",
+                        "--yes",
+                        "--from-file",
+                        directory.resolve(input).toString(),
+                        "--to-file",
+                        directory.resolve("restored.db").toString());
     }
 
     private String warningsAbout(byte[] content) throws IOException {

@@ -1,5 +1,8 @@
 package dev.quorate.restore.kubernetes;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.inspect.HistoryQuery;
@@ -37,24 +40,24 @@ public record ObjectDeletionSearch(KeyHistory history, ObjectDecoder decoder) {
     /// @param explanation sentences for the user
     public record Start(long revision, List<String> explanation) {}
 
-    /// Returns the etcd key of the last deleted object that a selection names.
-    public Optional<byte[]> deletedKey(ObjectSelection selection, Instant now)
+    /// Returns the last deletion of an object that a selection names.
+    public Optional<KeyEvent> lastDeletion(ObjectSelection selection, Instant now)
             throws IOException, InterruptedException {
         for (var since :
                 List.of(
                         now.minus(Duration.ofHours(1)),
                         now.minus(Duration.ofDays(1)),
                         Instant.MIN)) {
-            var keys = new ArrayList<byte[]>();
+            var deletions = new ArrayList<KeyEvent>();
             read(
                     HistoryQuery.of(KeyScope.all()).deletions().times(since, Instant.MAX),
                     change ->
                             decoder.key(change.key())
                                     .filter(selection::names)
-                                    .ifPresent(_ -> keys.add(change.key())),
+                                    .ifPresent(_ -> deletions.add(change)),
                     _ -> {});
-            if (!keys.isEmpty()) {
-                return Optional.of(keys.getLast());
+            if (!deletions.isEmpty()) {
+                return Optional.of(deletions.getLast());
             }
         }
         return Optional.empty();
@@ -63,6 +66,7 @@ public record ObjectDeletionSearch(KeyHistory history, ObjectDecoder decoder) {
     /// Finds where the deletion of a key began.
     ///
     /// @param last the last revision at which the key existed
+    /// @throws OperatorException if the history does not show where the deletion began
     public Start start(byte[] key, LineageId lineage, long last)
             throws IOException, InterruptedException {
         var query = HistoryQuery.of(new KeyScope.Key(key)).withValues();
@@ -77,44 +81,96 @@ public record ObjectDeletionSearch(KeyHistory history, ObjectDecoder decoder) {
         for (int i = 0; i < LOOKBACKS.size() && changes.isEmpty(); i++) {
             read(query.revisions(last - LOOKBACKS.get(i), last), collect, _ -> {});
         }
+        if (changes.isEmpty()) {
+            return new Start(last, List.of());
+        }
+
+        KeyEvent newest = changes.getLast();
         try {
-            var requested =
-                    changes.isEmpty() ? Optional.<Instant>empty() : requested(changes.getLast());
+            Optional<Instant> requested = requested(newest);
             if (requested.isEmpty()) {
                 return new Start(last, List.of());
             }
-            var first = changes.getLast();
+
             var gaps = new ArrayList<TimelinePart.Missing>();
             changes.clear();
             read(
-                    query.revisions(first.createRevision(), last)
+                    query.revisions(newest.createRevision(), last)
                             .times(requested.get().minus(CLOCK_SKEW_MAX), Instant.MAX),
                     collect,
                     gaps::add);
+            KeyEvent first = newest;
+            long intact = newest.createRevision();
             for (var change : changes.reversed()) {
-                first = requested(change).isPresent() ? change : first;
-            }
-            var explanation =
-                    new ArrayList<>(
-                            List.of(
-                                    "Kubernetes began to delete the object at revision %d, %s. Using the revision before it."
-                                            .formatted(
-                                                    first.revision(), Text.time(requested.get()))));
-            for (var gap : gaps) {
-                if (gap.lineage().equals(lineage) && gap.first() < first.revision()) {
-                    explanation.add(
-                            "The deletion may have begun in the missing revisions %d to %d."
-                                    .formatted(gap.first(), gap.last()));
+                if (requested(change).isEmpty()) {
+                    intact = change.revision();
+                    break;
                 }
+                first = change;
             }
-            return new Start(first.revision() - 1, explanation);
+            requireNoGap(gaps, intact, first);
+            String explanation =
+                    "Kubernetes began to delete the object at revision %d, %s. Using the revision before it."
+                            .formatted(first.revision(), Text.time(requested.get()));
+            return new Start(first.revision() - 1, List.of(explanation));
         } catch (UnreadableValueException unreadable) {
-            return new Start(
-                    last,
-                    List.of(
-                            "The object may have been terminating at that revision. Its value cannot be checked: %s."
-                                    .formatted(unreadable.reason())));
+            // No object is created as terminating, and other programs' values have no such state.
+            if (newest.version() == 1
+                    || unreadable.kind() == UnreadableValueException.Kind.ENCODING) {
+                return new Start(last, List.of());
+            }
+            throw encrypted(unreadable, newest, last);
         }
+    }
+
+    /// Refuses if a gap may hide the change that began the deletion.
+    ///
+    /// @param intact a revision at which the object was not yet terminating
+    /// @param first the first known change in which it was
+    private static void requireNoGap(List<TimelinePart.Missing> gaps, long intact, KeyEvent first) {
+        if (first.version() <= 2) {
+            // Only the creation precedes it.
+            return;
+        }
+        for (var gap : gaps) {
+            if (gap.lineage().equals(first.lineage())
+                    && gap.last() > intact
+                    && gap.first() < first.revision()) {
+                throw ErrorCode.DELETION_AMBIGUOUS.error(
+                        "the deletion of the object may have begun in the missing revisions %d to %d"
+                                .formatted(gap.first(), gap.last()),
+                        restoreOf(first, gap.first() - 1)
+                                .comment("before the gap")
+                                .or(
+                                        restoreOf(first, first.revision() - 1)
+                                                .comment("the object may already be terminating")));
+            }
+        }
+    }
+
+    private OperatorException encrypted(
+            UnreadableValueException unreadable, KeyEvent newest, long last) {
+        Remedy remedy =
+                restoreOf(newest, last)
+                        .comment("if it was deleted in one step, as a Secret without finalizers is")
+                        .or(
+                                restoreOf(newest, newest.revision() - 1)
+                                        .comment("before its last change"));
+        // Only the kube commands take encryption keys, and only they pass another decoder.
+        boolean takesKeys = !decoder.equals(ObjectDecoder.DEFAULT);
+        if (takesKeys && unreadable.kind() == UnreadableValueException.Kind.KEY) {
+            remedy = Remedy.repeat().with("--encryption-config", "FILE").or(remedy);
+        }
+        return ErrorCode.DELETION_AMBIGUOUS.error(
+                "cannot tell whether the change at revision %d began the deletion of the object: %s"
+                        .formatted(
+                                newest.revision(),
+                                takesKeys ? unreadable.reason() : "its value is encrypted"),
+                remedy);
+    }
+
+    private static Remedy restoreOf(KeyEvent change, long revision) {
+        return Remedy.repeat().with("--to-revision", change.lineage() + "@" + revision);
     }
 
     private Optional<Instant> requested(KeyEvent change) throws UnreadableValueException {

@@ -35,6 +35,11 @@ public record ObjectOutcome(
                 List.copyOf(warnings));
     }
 
+    /// Returns whether the object is restored, but is not or may not be as in the backup.
+    public boolean differs() {
+        return action != Action.FAILED && !warnings.isEmpty();
+    }
+
     /// Returns `RESOURCE/NAME`.
     public String object() {
         return resource + "/" + name;

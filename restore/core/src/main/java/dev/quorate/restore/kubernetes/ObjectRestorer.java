@@ -61,6 +61,25 @@ public final class ObjectRestorer {
         }
     }
 
+    /// Returns whether the cluster still has the very object that the selection names in a backup.
+    public static boolean stillExists(
+            KubeClient api, ObjectSelection selection, ObjectSelection.Contents contents)
+            throws InterruptedException {
+        for (var entry : contents.entries()) {
+            var step = new ObjectStep(entry);
+            if (selection.names(step.key) && step.action != Action.FAILED) {
+                step.guard(() -> {
+                    var live = api.get(step.path(step.key.name()));
+                    if (live.ok() && !step.isReplacedBy(live.body())) {
+                        step.set(Action.EXISTS, "");
+                    }
+                });
+                return step.action == Action.EXISTS;
+            }
+        }
+        return false;
+    }
+
     /// Compares the objects with the cluster without changing anything.
     public static ObjectRestorer plan(
             KubeClient api, ObjectSelection selection, ObjectSelection.Contents contents)

@@ -115,7 +115,7 @@ record ExactRescue(Rescue rescue) {
                             last,
                             new Lost(List.of(), none),
                             new Doubtful(rescue.options.includeDoubtful(), none),
-                            List.of()));
+                            replay.losses()));
         } catch (SnapshotException _) {
             return Optional.empty();
         }

@@ -3,6 +3,7 @@ package dev.quorate.restore.rescue;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotVerdict;
 import dev.quorate.backup.snapshot.bolt.BucketName;
+import dev.quorate.backup.snapshot.bolt.Corruption;
 import dev.quorate.backup.snapshot.bolt.DatabaseWriter.BucketContent;
 import dev.quorate.backup.snapshot.bolt.TrailerRule;
 import dev.quorate.backup.snapshot.mvcc.Compaction;
@@ -18,9 +19,12 @@ import dev.quorate.restore.rescue.read.Tree;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.Arena;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.function.Predicate;
 
 /// The database that results from applying log entries to a base. Closing it deletes its files.
@@ -34,6 +38,7 @@ final class Replay implements Closeable {
     private final SnapshotFile file;
     private final Tree tree;
     private final ReplayCheck check;
+    private final List<String> losses = new ArrayList<>();
 
     /// Selects the entries of the result.
     interface Filter {
@@ -124,12 +129,46 @@ final class Replay implements Closeable {
                         }
                     }
                 };
+        SnapshotVerdict verdict = write(new Contents(last, compacted, keys, sources, leases));
+        if (!endsBeforeCompaction(verdict)) {
+            return verdict;
+        }
+
+        // A restore refuses such a file and suggests a rescue. So the rescue reports the doubt, and
+        // ends the history with the mark that etcd's own restore writes.
+        losses.add(
+                "The history ends before the compact revision %d, so keys may be missing."
+                        .formatted(compacted));
+        BucketContent marked =
+                out -> {
+                    keys.writeTo(out);
+                    out.add(bumpMark(compacted), new byte[0]);
+                };
+        return write(new Contents(last, compacted, marked, sources, leases));
+    }
+
+    private SnapshotVerdict write(Contents contents) throws IOException, InterruptedException {
         Files.deleteIfExists(rescue.file);
-        new Contents(last, compacted, keys, sources, leases)
-                .writeTo(rescue.file, rescue.options.version());
+        contents.writeTo(rescue.file, rescue.options.version());
         try (var written = SnapshotFile.open(rescue.file)) {
             return written.verify(TrailerRule.REQUIRED);
         }
+    }
+
+    private static boolean endsBeforeCompaction(SnapshotVerdict verdict) {
+        return verdict instanceof SnapshotVerdict.Intact(var report)
+                && report.warnings().stream()
+                        .anyMatch(warning -> warning.kind() == Corruption.Kind.REVISIONS_MISSING);
+    }
+
+    /// Returns the name of a revision's first record: the revision, `_`, and 0.
+    private static byte[] bumpMark(long revision) {
+        return ByteBuffer.allocate(2 * Long.BYTES + 1).putLong(revision).put((byte) '_').array();
+    }
+
+    /// Returns the sentences about keys that the written file may lack.
+    List<String> losses() {
+        return List.copyOf(losses);
     }
 
     @Override

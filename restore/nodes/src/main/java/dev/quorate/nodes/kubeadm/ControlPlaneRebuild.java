@@ -60,6 +60,8 @@ public final class ControlPlaneRebuild {
     private final List<String> written = new ArrayList<>();
     private final Optional<Instant> filesAt;
     private @Nullable Listing listing;
+    private boolean allListed;
+    private Optional<String> missingKeys = Optional.empty();
 
     /// Lists the saved versions, oldest first.
     public interface Catalog {
@@ -96,6 +98,7 @@ public final class ControlPlaneRebuild {
         if (listing == null) {
             try {
                 listing = catalog.list();
+                allListed = !listing.unread().any();
                 if (listing.unread().any()) {
                     progress.warning(
                             "some saved control plane files, and any retired encryption keys in"
@@ -155,6 +158,7 @@ public final class ControlPlaneRebuild {
             throws IOException, InterruptedException {
         changes.clear();
         renewals.clear();
+        missingKeys = Optional.empty();
         var notes = new ArrayList<String>();
         for (var each : nodes) {
             if (each instanceof KubeadmNode node
@@ -192,7 +196,9 @@ public final class ControlPlaneRebuild {
                         .toList();
         if (node.runsApi() && (!point.resumed() || node.empty())) {
             otherCa(node, files, point.time()).ifPresent(notes::add);
-            var keys = configs(point.time(), !configs.isEmpty(), notes);
+            List<Version> needed = needed(point.time());
+            var retired = new RetiredKeys(needed, allListed, identities);
+            var keys = retired.configs();
             if (configs.isEmpty() && !keys.isEmpty()) {
                 notes.add(
                         "Encryption at rest may have been on at this point, but the API server on node %s has no --encryption-provider-config."
@@ -200,6 +206,13 @@ public final class ControlPlaneRebuild {
             }
             for (var path : configs) {
                 var own = files.entries().get(path);
+                if (own != null
+                        && retired.mayBeMissing(point.time(), () -> lastChange(node, path))) {
+                    missingKeys =
+                            Optional.of(
+                                    "the restored Secrets may be unreadable: a key may have been removed from %s on node %s since this point, and the saved control plane files cannot be read"
+                                            .formatted(path, node.name()));
+                }
                 var merged =
                         own == null ? null : EncryptionKeys.merge(own.text(), keys).orElse(null);
                 if (own != null && merged != null) {
@@ -288,22 +301,24 @@ public final class ControlPlaneRebuild {
         return host.ssh().map(ssh -> SshTarget.list(List.of(ssh))).orElse("local");
     }
 
-    /// Returns the encryption configurations that the API servers may have used at a time.
-    private List<String> configs(Instant point, boolean encrypted, List<String> notes)
-            throws IOException {
-        var configs = new ArrayList<String>();
-        for (var version : needed(point)) {
-            if (version.opensWith(identities)) {
-                configs.addAll(version.open(identities).encryptionConfigs());
-            } else if (encrypted && (fromOtherCluster || version.savedAt().isAfter(point))) {
-                notes.add(
-                        "The control plane files have changed since this point. If an encryption"
-                            + " key was retired since, the restored Secrets are unreadable. With"
-                            + " --recovery-kit or the escrow's --identity, Quorate adds the keys"
-                            + " that they need.");
-            }
+    /// Returns when a node's file last changed, as far as the restored data is concerned.
+    private Instant lastChange(KubeadmNode node, String path)
+            throws IOException, InterruptedException {
+        if (fromOtherCluster) {
+            return Instant.MAX;
         }
-        return configs;
+        if (node.empty()) {
+            return review.select(versionsOf(node.name())).savedAt();
+        }
+        // Unlike the modification time, the change time cannot be copied from an older file.
+        String seconds =
+                node.shell().call("read the time of " + path, "stat", "-L", "-c", "%Z", path);
+        return Instant.ofEpochSecond(Long.parseLong(seconds.strip()) + 1);
+    }
+
+    /// Returns why the planned files may lack a key that the restored Secrets need.
+    public Optional<String> missingKeys() {
+        return missingKeys;
     }
 
     private List<Version> needed(Instant point) throws IOException {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.app.recovery.FileRebuild;
+import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.repository.AgeTestKeys;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.ControlPlaneFiles;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -63,6 +65,22 @@ class ClusterFilesTest {
                 AgeTestKeys.right(root),
                 new FileRebuild.Choice(at, Set.of(accepted)),
                 POINT);
+    }
+
+    @Test
+    void missesRetiredKeysOnlyIfTheConfigurationChangedAndItsVersionsAreUnreadable()
+            throws Exception {
+        save("cp1", old, FIRST);
+        var versions = escrow().versions(key.verifyingKey());
+        var withKit = new RetiredKeys(versions, true, AgeTestKeys.right(root));
+        var withoutKit = new RetiredKeys(versions, true, AgeIdentities.NONE);
+        var unlisted = new RetiredKeys(List.of(), false, AgeTestKeys.right(root));
+
+        assertThat(withKit.configs()).singleElement().asString().contains("key1");
+        assertThat(withKit.mayBeMissing(POINT, () -> LATER)).isFalse();
+        assertThat(withoutKit.mayBeMissing(POINT, () -> FIRST)).isFalse();
+        assertThat(withoutKit.mayBeMissing(POINT, () -> LATER)).isTrue();
+        assertThat(unlisted.mayBeMissing(POINT, () -> LATER)).isTrue();
     }
 
     private ClusterFiles.Plan plan(NodeFiles found) throws IOException {

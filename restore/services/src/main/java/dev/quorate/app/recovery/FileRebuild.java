@@ -36,6 +36,11 @@ public interface FileRebuild {
         return List.of();
     }
 
+    /// Returns why the planned files may lack a key that the restored Secrets need.
+    default Optional<String> missingKeys() {
+        return Optional.empty();
+    }
+
     /// @throws dev.quorate.OperatorException if a planned file lacks the operator's consent
     default void requireConsent() {}
 

@@ -106,7 +106,7 @@ public final class InPlacePlanner implements Closeable {
         this.cluster = cluster;
         this.observedRevision = cluster.view().revision();
         this.view = cluster.view();
-        this.safeguards = new InPlaceSafeguards(cluster, binaries);
+        this.safeguards = new InPlaceSafeguards(cluster, binaries, repositories);
         Cluster handle = cluster.handle();
         this.recordedRevision =
                 RelatedClusters.of(handle.managerState(), handle.name()).highestRevision();
@@ -154,7 +154,7 @@ public final class InPlacePlanner implements Closeable {
                 && DataReplacement.catchUp(
                         cluster.handle().state(), report, driver::report, Set.of())) {
             cluster = cluster.withRecord(cluster.handle().record());
-            safeguards = new InPlaceSafeguards(cluster, binaries);
+            safeguards = new InPlaceSafeguards(cluster, binaries, repositories);
             return driver.report(view);
         }
         return report;
@@ -190,7 +190,14 @@ public final class InPlacePlanner implements Closeable {
         RestoreTarget point = pinned(target, request);
         RestoreService.Plan source =
                 sources.plan(
-                        cluster, point, layout, view, highestRevision(), Duration.ZERO, resources);
+                        cluster,
+                        request.kind(),
+                        point,
+                        layout,
+                        view,
+                        highestRevision(),
+                        Duration.ZERO,
+                        resources);
         requireFixedBackup(target, source);
         String origin = Restorer.origin(source.restore());
         var data =
@@ -312,6 +319,7 @@ public final class InPlacePlanner implements Closeable {
         RestoreService.Plan source =
                 sources.plan(
                         cluster,
+                        request.kind(),
                         point.target(),
                         layout,
                         view,
@@ -351,6 +359,7 @@ public final class InPlacePlanner implements Closeable {
         }
 
         notes.addAll(cluster.files().plan(FileRebuild.DataTime.at(dataTime(request, data))));
+        safeguards.requireEncryptionKeys(request, source).ifPresent(notes::add);
         new InPlaceNotes(cluster).onLastReplacement(request, data, report).ifPresent(notes::add);
 
         var allNotes = new ArrayList<>(layout.notes());

@@ -1,14 +1,19 @@
 package dev.quorate.app.recovery;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.SafetyCheck;
+import dev.quorate.Subcommand;
+import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.restore.V2KeysCheck;
 import dev.quorate.backup.snapshot.AuthState;
 import dev.quorate.manager.apply.MemberPreflight;
 import dev.quorate.manager.control.V2Keys;
+import dev.quorate.manager.etcd.WatchClient;
 import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.replace.SourceChoice.Wanted;
@@ -16,6 +21,7 @@ import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.restore.ScratchSnapshot;
 import dev.quorate.restore.drill.RestoreReadiness;
+import dev.quorate.restore.plan.RestoreTarget;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -29,6 +35,7 @@ final class InPlaceSafeguards {
     private final InPlaceCluster cluster;
     private final ClusterBinaries binaries;
 
+    private final Repositories repositories;
     private V2Keys v2Keys;
 
     /// Present once a replacement of an adopted cluster's data has been planned.
@@ -36,7 +43,9 @@ final class InPlaceSafeguards {
 
     private RestoredLogin.Planned plannedLogin = RestoredLogin.Planned.NOTHING;
 
-    InPlaceSafeguards(InPlaceCluster cluster, ClusterBinaries binaries) throws IOException {
+    InPlaceSafeguards(InPlaceCluster cluster, ClusterBinaries binaries, Repositories repositories)
+            throws IOException {
+        this.repositories = repositories;
         this.cluster = cluster;
         this.binaries = binaries;
         this.v2Keys = V2Keys.read(cluster.handle().state());
@@ -47,11 +56,12 @@ final class InPlaceSafeguards {
     /// @return the notes for the plan
     List<String> requireUsable(Request request, RestoreService.Plan source, ClusterView view)
             throws IOException, InterruptedException {
+        List<String> notes = new ArrayList<>();
+        requireAuthentication(request, source, view).ifPresent(notes::add);
         // The users of one backup say nothing about the readiness of the installation.
         planLogin(request, source, view);
         requireNoKnownFault(request, source, view);
 
-        var notes = new ArrayList<String>();
         if (login.isPresent() && request.kind() == Request.Kind.RESTORE) {
             login.get().describeAddresses(view, source.restore().base()).ifPresent(notes::add);
         }
@@ -83,6 +93,94 @@ final class InPlaceSafeguards {
         if (!overridden && !cluster.wasUnfinished(request)) {
             v2Check().requireNoLoss(request);
         }
+    }
+
+    /// Returns whether a check of the chosen point refuses. An undo, a recovery and a resume have
+    /// no other point to choose.
+    private boolean enforces(SafetyCheck check, Request request) {
+        return request.kind() == Request.Kind.RESTORE
+                && !cluster.wasUnfinished(request)
+                && !cluster.options().overrides().contains(check);
+    }
+
+    /// Refuses a restore that would turn authentication off.
+    ///
+    /// @return the note for the plan if that is allowed
+    private Optional<String> requireAuthentication(
+            Request request, RestoreService.Plan source, ClusterView view)
+            throws IOException, InterruptedException {
+        if (source.restore().base().auth().enabled() || !hasAuthentication(request, view)) {
+            return Optional.empty();
+        }
+        if (enforces(SafetyCheck.AUTH_OFF, request)) {
+            throw ErrorCode.UNSAFE.error(
+                    "the restore would turn authentication off, because the restored data has none:"
+                            + " every client that can connect would get full access",
+                    Subcommand.BACKUP_LIST
+                            .on(cluster.handle().name())
+                            .comment("choose a point after a backup that has authentication")
+                            .or(
+                                    Remedy.repeat()
+                                            .overriding(SafetyCheck.AUTH_OFF)
+                                            .comment(
+                                                    "then create the users and enable"
+                                                            + " authentication again")));
+        }
+        return Optional.of(
+                "Authentication will be off: every client that can connect gets full access.");
+    }
+
+    /// Asks the running cluster. If it does not tell, the newest backup does.
+    private boolean hasAuthentication(Request request, ClusterView view)
+            throws IOException, InterruptedException {
+        WatchClient.AuthState present = RestoredLogin.presentUsers(cluster.handle(), view);
+        if (!present.equals(WatchClient.AuthState.UNKNOWN)) {
+            return present.enabled();
+        }
+        if (RestoredLogin.rejectsLogin(view)) {
+            return true;
+        }
+        // A recovery restores the newest data anyway, and must not wait for the store.
+        return request.kind() == Request.Kind.RESTORE && newestBackupHasAuthentication();
+    }
+
+    private boolean newestBackupHasAuthentication() {
+        try (var scope = cluster.options().openSource(repositories, cluster.handle().name())) {
+            return scope.repository()
+                    .catalog()
+                    .newest(scope.requireSigner())
+                    .filter(backup -> backup.manifest().auth().enabled())
+                    .isPresent();
+        } catch (OperatorException | IOException _) {
+            // A restore from a file must work without the store. Saved credentials are the only
+            // sign left.
+            return cluster.spec() instanceof AdoptedSpec adopted
+                    && adopted.access().login().isPresent();
+        }
+    }
+
+    /// Refuses a restore whose Secrets may need a retired key. Call this after the files are
+    /// planned.
+    ///
+    /// @return the note for the plan if that is allowed
+    Optional<String> requireEncryptionKeys(Request request, RestoreService.Plan source) {
+        Optional<String> doubt = cluster.files().missingKeys();
+        // A file does not say when it was taken, so nothing shows that a key was retired since.
+        boolean dated = !(source.restore().point().target() instanceof RestoreTarget.File);
+        if (doubt.isPresent() && dated && enforces(SafetyCheck.RETIRED_KEYS, request)) {
+            throw ErrorCode.UNSAFE.error(
+                    doubt.get(),
+                    Remedy.repeat()
+                            .with("--recovery-kit", "FILE")
+                            .comment(
+                                    "adds the keys that they need; so does the escrow's --identity")
+                            .or(
+                                    Remedy.repeat()
+                                            .overriding(SafetyCheck.RETIRED_KEYS)
+                                            .comment("only if no key was removed")));
+        }
+        return doubt.map(
+                problem -> Character.toUpperCase(problem.charAt(0)) + problem.substring(1) + ".");
     }
 
     V2KeysCheck v2Check() {

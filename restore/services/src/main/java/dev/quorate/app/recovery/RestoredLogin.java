@@ -77,18 +77,11 @@ public final class RestoredLogin {
             throws IOException, InterruptedException {
         var notes = new ArrayList<String>();
 
-        WatchClient.AuthState present = presentUsers(view);
         if (!base.auth().enabled()) {
-            if (present.enabled()) {
-                notes.add(
-                        "The restore turns authentication off: every client that can connect gets"
-                                + " full access.");
-            } else if (present.equals(WatchClient.AuthState.UNKNOWN)
-                    && access.login().isPresent()) {
-                notes.add("Authentication is off in the restored data, even if it is on now.");
-            }
-            return new Planned(false, notes);
+            return Planned.NOTHING;
         }
+
+        WatchClient.AuthState present = presentUsers(cluster, view);
         // Two fresh installations have the same auth revision, so only one history counts.
         boolean sameHistory = continued && !isOfAnotherCluster(base, view);
         if (sameHistory && present.enabled() && present.revision() == base.auth().revision()) {
@@ -164,14 +157,14 @@ public final class RestoredLogin {
                         .isPresent();
     }
 
-    private static boolean rejectsLogin(ClusterView view) {
+    static boolean rejectsLogin(ClusterView view) {
         return Rejection.byMajority(view)
                 .filter(found -> found.cause().kind() == EtcdException.Kind.DENIED)
                 .isPresent();
     }
 
     /// Returns [WatchClient.AuthState#UNKNOWN] for etcd 3.4, and if no member answers Quorate.
-    private WatchClient.AuthState presentUsers(ClusterView view)
+    static WatchClient.AuthState presentUsers(Cluster cluster, ClusterView view)
             throws IOException, InterruptedException {
         Optional<MemberView> member =
                 view.voters().stream().filter(MemberView::healthy).findFirst();

@@ -9,6 +9,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.restore.RestoreRates.BackupKind;
 import dev.quorate.restore.plan.RestoreTarget;
 
@@ -43,6 +44,7 @@ public final class SourcePlanner {
     /// @param resources receives what must stay open until the plan has been applied
     RestoreService.Plan plan(
             InPlaceCluster cluster,
+            Request.Kind kind,
             RestoreTarget target,
             InPlaceDriver.Layout layout,
             ClusterView view,
@@ -54,7 +56,11 @@ public final class SourcePlanner {
         var name = cluster.handle().name();
         RestoreService service;
         if (target instanceof RestoreTarget.File(var file)) {
-            var staged = snapshotFiles.stage(file, cluster.progress());
+            // A recovery and an undo have compared their sources, and report the losses themselves.
+            var staged =
+                    kind == Request.Kind.RESTORE
+                            ? snapshotFiles.stage(file, cluster.progress())
+                            : snapshotFiles.stageAsItIs(file, cluster.progress());
             resources.push(staged::close);
             service = restores.apply(staged.scope());
         } else {

@@ -11,6 +11,7 @@ import dev.quorate.Text;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.foreign.DamagedFile;
+import dev.quorate.backup.foreign.MissingWrites;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.release.EtcdBinaries;
@@ -21,6 +22,7 @@ import dev.quorate.manager.spec.RancherServer;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.rescue.Rescue;
 import dev.quorate.restore.rescue.RescueResult;
+import dev.quorate.restore.rescue.Verdict;
 import dev.quorate.restore.rescue.read.Damage;
 import dev.quorate.restore.rescue.read.StoppedMember;
 
@@ -34,6 +36,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /// Diagnoses the data directories of stopped members, or a single database or snapshot file, and
@@ -222,7 +225,10 @@ public final class RescueService implements Closeable {
     }
 
     /// Writes the data to a temporary file for a restore, which needs a state that the cluster had.
-    public Path snapshot(TemporaryDirectory work, ProgressListener progress)
+    ///
+    /// @param missing is told if that state may not be the last
+    public Path snapshot(
+            TemporaryDirectory work, Consumer<MissingWrites> missing, ProgressListener progress)
             throws IOException, InterruptedException {
         Path file = work.resolve("rescued.db", 0);
         String minor = minor(Optional.empty(), progress);
@@ -248,6 +254,13 @@ public final class RescueService implements Closeable {
                         .formatted(directory.path(), result.source(), result.verdict().label()));
         if (!damage.isEmpty()) {
             progress.warning(damage);
+        }
+        if (result.verdict() != Verdict.EXACT) {
+            missing.accept(
+                    MissingWrites.rescuable(
+                            "the write-ahead log is incomplete, so writes after revision %d may be missing"
+                                    .formatted(result.revision()),
+                            directory.path()));
         }
         return file;
     }

@@ -129,7 +129,14 @@ public final class KeyRestoreService {
     /// @throws OperatorException [Failure#NOT_FOUND] if none of the keys exists at the target
     public Selection select(RestoreTarget target, KeyScope keys, ProgressListener progress)
             throws IOException, InterruptedException {
-        var selection = select(target, keys, ObjectDecoder.DEFAULT, progress);
+        return selectExisting(target, keys, ObjectDecoder.DEFAULT, progress);
+    }
+
+    /// Like [#select], with a decoder for the Kubernetes object that the target may name.
+    public Selection selectExisting(
+            RestoreTarget target, KeyScope keys, ObjectDecoder decoder, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var selection = select(target, keys, decoder, progress);
         try {
             if (selection.keys().scopeIsEmpty()) {
                 throw noSuchKey(keys, selection.point());

@@ -12,6 +12,7 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.UnlockedOperation;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.manager.state.JournalEntry.Type;
@@ -61,6 +62,11 @@ public final class KubeRestoreService {
             return items.stream().filter(item -> item.action() == action).count();
         }
 
+        /// Returns whether no object has failed or differs from the backup.
+        public boolean exact() {
+            return count(Action.FAILED) == 0 && items.stream().noneMatch(ObjectOutcome::differs);
+        }
+
         /// Summarizes the objects that were not created.
         public String others() {
             return "%d already existed, %d skipped, %d failed"
@@ -101,33 +107,31 @@ public final class KubeRestoreService {
             Kubeconfig config,
             ProgressListener progress)
             throws IOException, InterruptedException {
-        return planFor(selection, () -> target, config, progress);
+        return planFor(
+                selection,
+                _ -> keyRestores.select(target, KeyScope.all(), decoder, progress),
+                config);
     }
 
     /// Like [#plan], for the point before the objects were last deleted.
     public Plan planUndeletion(
             ObjectSelection selection, Kubeconfig config, ProgressListener progress)
             throws IOException, InterruptedException {
-        return planFor(selection, () -> beforeDeletion(selection, progress), config, progress);
+        return planFor(selection, api -> beforeDeletion(selection, api, progress), config);
     }
 
     private interface TargetSearch {
-        RestoreTarget find() throws IOException, InterruptedException;
+        KeyRestoreService.Selection find(KubeClient api) throws IOException, InterruptedException;
     }
 
-    private Plan planFor(
-            ObjectSelection selection,
-            TargetSearch target,
-            Kubeconfig config,
-            ProgressListener progress)
+    private Plan planFor(ObjectSelection selection, TargetSearch target, Kubeconfig config)
             throws IOException, InterruptedException {
         var api = new KubeClient(config);
         try (var _ = scope.repository().reader().reuse().open()) {
             var liveUid = api.clusterUid();
             ObjectRestorer.requireNotTerminating(api, selection);
-            var wanted = target.find();
 
-            try (var keys = keyRestores.select(wanted, KeyScope.all(), decoder, progress)) {
+            try (var keys = target.find(api)) {
                 var contents = selection.read(keys.keys(), decoder);
                 if (contents.entries().isEmpty()) {
                     throw notFound(
@@ -229,20 +233,21 @@ public final class KubeRestoreService {
         return plan.result();
     }
 
-    private RestoreTarget beforeDeletion(ObjectSelection selection, ProgressListener progress)
+    private KeyRestoreService.Selection beforeDeletion(
+            ObjectSelection selection, KubeClient api, ProgressListener progress)
             throws IOException, InterruptedException {
-        Optional<byte[]> key;
+        Optional<KeyEvent> deletion;
         try (var transfer = progress.transfer()) {
-            key =
+            deletion =
                     new ObjectDeletionSearch(scope.history(transfer), decoder)
-                            .deletedKey(selection, clock.instant());
+                            .lastDeletion(selection, clock.instant());
         }
-        if (key.isPresent()) {
-            return new RestoreTarget.BeforeDelete(key.get(), Optional.empty());
+        if (deletion.isPresent()) {
+            return before(deletion.get(), selection, api, progress);
         }
 
         String problem = "no deletion of %s found in the backups".formatted(selection.text());
-        if (existsAtLatestPoint(selection, progress)) {
+        if (!atLatestPoint(selection, progress).entries().isEmpty()) {
             throw notFound(ErrorCode.NO_SUCH_DELETE, problem + "; it may not be archived yet");
         }
         String hint =
@@ -254,11 +259,32 @@ public final class KubeRestoreService {
                 "%s, and it does not exist at the latest point; %s".formatted(problem, hint));
     }
 
-    private boolean existsAtLatestPoint(ObjectSelection selection, ProgressListener progress)
+    /// A second run finds the object created again, and a busy cluster is always ahead of its
+    /// backups. The object's UID shows that it has not been deleted once more.
+    private KeyRestoreService.Selection before(
+            KeyEvent deletion, ObjectSelection selection, KubeClient api, ProgressListener progress)
+            throws IOException, InterruptedException {
+        try {
+            var last = new RestoreTarget.BeforeDelete(deletion.key(), Optional.empty());
+            return keyRestores.select(last, KeyScope.all(), decoder, progress);
+        } catch (OperatorException refused) {
+            if (refused.code() != ErrorCode.DELETION_NOT_ARCHIVED
+                    || !ObjectRestorer.stillExists(
+                            api, selection, atLatestPoint(selection, progress))) {
+                throw refused;
+            }
+        }
+        var until = new RestoreTarget.Time(deletion.notAfter(), deletion.notAfter().toString());
+        var archived = new RestoreTarget.BeforeDelete(deletion.key(), Optional.of(until));
+        return keyRestores.select(archived, KeyScope.all(), decoder, progress);
+    }
+
+    private ObjectSelection.Contents atLatestPoint(
+            ObjectSelection selection, ProgressListener progress)
             throws IOException, InterruptedException {
         try (var latest =
                 keyRestores.select(new RestoreTarget.Newest(), KeyScope.all(), decoder, progress)) {
-            return !selection.read(latest.keys(), decoder).entries().isEmpty();
+            return selection.read(latest.keys(), decoder);
         }
     }
 

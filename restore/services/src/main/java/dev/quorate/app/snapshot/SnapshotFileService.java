@@ -19,6 +19,7 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.foreign.ForeignSnapshot;
+import dev.quorate.backup.foreign.MissingWrites;
 import dev.quorate.backup.foreign.SnapshotFolder;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.format.SignatureStatus;
@@ -28,7 +29,6 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader.Context;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.snapshot.SnapshotFile;
-import dev.quorate.backup.snapshot.bolt.Corruption;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.host.local.ScratchDirectory;
@@ -42,8 +42,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /// Verifies, inspects and imports snapshot files of other tools, and prepares them for a restore.
 public final class SnapshotFileService {
@@ -76,7 +78,8 @@ public final class SnapshotFileService {
     ///   checked
     /// @param etcdVersion the minor version
     /// @param bytes the size of the unpacked snapshot
-    /// @param warnings inconsistencies that do not prevent etcd from starting
+    /// @param warnings inconsistencies that do not prevent etcd from starting, and signs of missing
+    ///   writes
     public record Verified(
             String file,
             List<String> packaging,
@@ -104,7 +107,7 @@ public final class SnapshotFileService {
                     Integer.toUnsignedLong(report.hashKv()),
                     report.state().authEnabled(),
                     report.fileBytes(),
-                    report.warnings().stream().map(Corruption::detail).toList());
+                    snapshot.warnings());
         }
     }
 
@@ -118,7 +121,11 @@ public final class SnapshotFileService {
             @JsonUnwrapped BackupInfo backup, boolean checksumVerified, boolean created) {}
 
     /// A temporary repository whose only backup is a file. Closing it deletes the repository.
-    public record Staged(BackupScope scope, TemporaryDirectory directory) implements AutoCloseable {
+    ///
+    /// @param missingWrites why the file may lack acknowledged writes
+    public record Staged(
+            BackupScope scope, TemporaryDirectory directory, List<MissingWrites> missingWrites)
+            implements AutoCloseable {
         @Override
         public void close() throws IOException {
             scope.close();
@@ -177,6 +184,7 @@ public final class SnapshotFileService {
                 var temporary = new TemporaryDirectory(scope.scratch().newFile());
                 var transfer = progress.transfer()) {
             var snapshot = ForeignSnapshot.open(file, temporary, transfer);
+            requireComplete(file, snapshot.missingWrites());
             var draft = snapshot.draft(cluster.record().uid(), recipients, BuildVersion.read());
             var earlier = earlierImport(scope, snapshot, signer);
             var manifest =
@@ -247,15 +255,42 @@ public final class SnapshotFileService {
 
     /// Imports a file into a temporary repository, so that it is restored with the same steps and
     /// checks as a backup.
+    ///
+    /// @throws dev.quorate.OperatorException if the file may lack acknowledged writes
     public Staged stage(Path file, ProgressListener progress)
+            throws IOException, InterruptedException {
+        return stage(file, /* mayBeIncomplete= */ false, progress);
+    }
+
+    /// Like [#stage], for a caller that reports missing writes itself.
+    public Staged stageAsItIs(Path file, ProgressListener progress)
+            throws IOException, InterruptedException {
+        return stage(file, /* mayBeIncomplete= */ true, progress);
+    }
+
+    private static void requireComplete(Path file, List<MissingWrites> missingWrites) {
+        if (!missingWrites.isEmpty()) {
+            throw missingWrites.getFirst().refusal(file);
+        }
+    }
+
+    private Staged stage(Path file, boolean mayBeIncomplete, ProgressListener progress)
             throws IOException, InterruptedException {
         var managerState = clusters.managerState();
         var scratch = ScratchDirectory.at(managerState.scratch());
         var directory = new TemporaryDirectory(scratch.newFile());
+        var missingWrites = new ArrayList<MissingWrites>();
         try (var unpacked = new TemporaryDirectory(scratch.newFile());
                 var transfer = progress.transfer()) {
             var snapshot =
-                    ForeignSnapshot.open(withLog(file, unpacked, progress), unpacked, transfer);
+                    ForeignSnapshot.open(
+                            withLog(file, unpacked, missingWrites::add, progress),
+                            unpacked,
+                            transfer);
+            missingWrites.addAll(snapshot.missingWrites());
+            if (!mayBeIncomplete) {
+                requireComplete(file, missingWrites);
+            }
             // The name becomes the origin of the new cluster, so an interrupted restore resumes
             // only with the same content.
             var name = "file-" + snapshot.report().sha256().substring(0, NAME_DIGITS);
@@ -286,7 +321,8 @@ public final class SnapshotFileService {
                             Stores::open,
                             AgeIdentities.NONE,
                             HistoryChoice.NONE),
-                    directory);
+                    directory,
+                    List.copyOf(missingWrites));
         } catch (Throwable failed) {
             directory.close();
             throw failed;
@@ -295,14 +331,21 @@ public final class SnapshotFileService {
 
     /// Returns the file, or a snapshot rescued from its data directory if it is in one. A member's
     /// database lacks the last acknowledged writes, which are only in its log.
-    private Path withLog(Path path, TemporaryDirectory work, ProgressListener progress)
+    private SnapshotFolder.Found withLog(
+            Path path,
+            TemporaryDirectory work,
+            Consumer<MissingWrites> missing,
+            ProgressListener progress)
             throws IOException, InterruptedException {
-        Path file = StoppedMember.hasData(path) ? path : SnapshotFolder.resolve(path, progress);
-        if (StoppedMember.containing(file).isEmpty()) {
-            return file;
+        SnapshotFolder.Found found =
+                StoppedMember.hasData(path)
+                        ? SnapshotFolder.Found.alone(path)
+                        : SnapshotFolder.resolve(path, progress);
+        if (StoppedMember.containing(found.file()).isEmpty()) {
+            return found;
         }
-        try (var rescue = rescues.open(List.of(file), progress)) {
-            return rescue.snapshot(work, progress);
+        try (var rescue = rescues.open(List.of(found.file()), progress)) {
+            return SnapshotFolder.Found.alone(rescue.snapshot(work, missing, progress));
         }
     }
 }
