@@ -3,10 +3,13 @@ package dev.quorate.tests.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Problem;
+import dev.quorate.backup.catalog.AuthChange;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.DrillRecords;
+import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -24,6 +27,40 @@ import java.util.Optional;
 /// Tests that status reports the points that a restore can reach.
 @Tag("simulation")
 class RecoveryWindowScenariosTest {
+
+    @Test
+    void recoveryFromTheBackupsSaysFirstThatUsersAreOlder() throws IOException {
+        Story.play(story -> {
+            JsonNode backup = story.run("backup now -o json").json();
+            // The model has no users.
+            var change =
+                    new AuthChange(
+                            new LineageId(backup.path("lineage").asString()),
+                            "0a0b0c0d",
+                            new Manifest.Auth(false, 9),
+                            backup.path("revision").asLong(),
+                            story.deployment.site.now(),
+                            Optional.empty());
+            var key =
+                    ManagerState.open(story.deployment.home())
+                            .cluster(Deployment.CLUSTER)
+                            .orElseThrow()
+                            .openPki()
+                            .signer();
+            try (var store = Stores.open(new StoreAddress.Directory(story.deployment.store()))) {
+                ChangeLog.open(store, Deployment.CLUSTER, key.verifyingKey()).record(change, key);
+            }
+            story.deployment.serving().forEach(host -> story.deployment.wipe(host, true));
+            story.deployment.pass(10);
+
+            String output = story.run("dr recover-quorum").expect(0).err();
+
+            assertThat(output.lines().filter(line -> line.startsWith("Data loss")))
+                    .as("in the plan and in the result")
+                    .hasSize(2)
+                    .allMatch(line -> line.contains("users and roles are older than the target"));
+        });
+    }
 
     @Test
     void restoreInPlaceKeepsTheEarlierPointsInTheWindow() throws IOException {

@@ -26,6 +26,7 @@ import dev.quorate.manager.spec.value.ClusterId;
 import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.restore.install.RestoreTool;
 import dev.quorate.restore.install.RestoreTool.Input;
+import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.rebuild.AssumedLease;
 import dev.quorate.restore.verify.RestoreVerification;
 import dev.quorate.restore.verify.RestoreVerifier;
@@ -56,6 +57,7 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
     private boolean verificationBegun;
     private Optional<RebuildResult> rebuilt = Optional.empty();
     private List<AssumedLease> assumedLeases = List.of();
+    private Optional<RestoreChain> chain = Optional.empty();
     private Optional<RestoreVerification> verification = Optional.empty();
 
     /// The result of checking a file that an earlier command has built.
@@ -92,6 +94,7 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
         RebuildResult built = result.snapshot().rebuilt();
         rebuilt = Optional.of(built);
         assumedLeases = result.snapshot().contents().assumedLeases();
+        chain = Optional.of(result.snapshot().chain());
         checksum = new BackgroundTask<>("snapshot-checksum", built::hash);
         return result.fetch();
     }
@@ -121,6 +124,11 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
     /// Returns the leases to which [#build] has given the default TTL.
     public List<AssumedLease> assumedLeases() {
         return assumedLeases;
+    }
+
+    /// Returns the chain from which this command has built the snapshot, if it has.
+    public Optional<RestoreChain> chain() {
+        return chain;
     }
 
     /// Reads the users of the file that [#build] has written.

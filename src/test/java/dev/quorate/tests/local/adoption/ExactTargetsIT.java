@@ -112,9 +112,12 @@ class ExactTargetsIT {
 
         run(restore).expectRefusal(13, "is corrupt", "--allow-mismatch");
         assertThat(file).doesNotExist();
+        assertThat(run("restore keys --key key --values --latest").expect(0).out())
+                .contains("value");
 
         assertThat(run(restore + " --allow-mismatch").expect(0).err())
-                .contains("which has other users and roles");
+                .contains(
+                        "which has other users and roles", "Data loss  users and roles are older");
         assertThat(users(file).roles()).isEmpty();
     }
 

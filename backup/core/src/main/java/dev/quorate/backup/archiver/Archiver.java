@@ -621,6 +621,7 @@ public final class Archiver {
         var change =
                 new AuthChange(
                         lineage,
+                        setup.writer().id(),
                         seen.auth(),
                         now.revision(),
                         setup.clock().instant(),

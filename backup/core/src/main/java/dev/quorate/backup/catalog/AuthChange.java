@@ -10,6 +10,7 @@ import java.util.Optional;
 /// `auth/<lineage>/<revision>-<time>.json`. Such a change creates no revision, so no segment shows
 /// it until a key changes, and its snapshot may be delayed or fail.
 ///
+/// @param writer the ID of the archiver's process, which tells the branches of a fork apart
 /// @param auth the new state
 /// @param revision the cluster's revision just after the change was seen
 /// @param seenAt a time by which the change had happened
@@ -17,6 +18,7 @@ import java.util.Optional;
 @Versioned(format = 1, positive = "revision")
 public record AuthChange(
         LineageId lineage,
+        String writer,
         Manifest.Auth auth,
         long revision,
         Instant seenAt,

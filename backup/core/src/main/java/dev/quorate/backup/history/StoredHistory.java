@@ -1,5 +1,7 @@
 package dev.quorate.backup.history;
 
+import dev.quorate.backup.catalog.AuthChange;
+import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Lineages;
@@ -19,8 +21,10 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /// The snapshots, segments and lineages of one cluster: all of them, or those of one [Branch].
@@ -152,7 +156,23 @@ public record StoredHistory(
                         .filter(entry ->
                                 !entry.lineage().equals(lineage) || part.segments().contains(entry))
                         .toList();
+        Set<String> otherWriters = writers(backups.backups(), log.segments());
+        otherWriters.removeAll(writers(keptBackups, keptSegments));
+        List<AuthChange> keptChanges =
+                log.authChanges().stream()
+                        .filter(change -> !otherWriters.contains(change.writer()))
+                        .toList();
         return new StoredHistory(
-                backups.keeping(keptBackups), log.withSegments(keptSegments), lineages, trusted);
+                backups.keeping(keptBackups),
+                log.withSegments(keptSegments).withAuthChanges(keptChanges),
+                lineages,
+                trusted);
+    }
+
+    private static Set<String> writers(List<Backup> snapshots, List<LogCatalog.Entry> segments) {
+        var writers = new HashSet<String>();
+        snapshots.forEach(backup -> writers.add(backup.manifest().keyspace().writer().id()));
+        segments.forEach(entry -> writers.add(entry.segment().keyspace().writer().id()));
+        return writers;
     }
 }

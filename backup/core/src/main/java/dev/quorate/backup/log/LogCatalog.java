@@ -88,6 +88,11 @@ public record LogCatalog(
                 unread);
     }
 
+    public LogCatalog withAuthChanges(List<AuthChange> others) {
+        return new LogCatalog(
+                cluster, segments, gaps, unusable, matches, others, mismatchAllowed, unread);
+    }
+
     public LogCatalog withMismatchAllowed(boolean allowed) {
         return new LogCatalog(
                 cluster, segments, gaps, unusable, matches, authChanges, allowed, unread);

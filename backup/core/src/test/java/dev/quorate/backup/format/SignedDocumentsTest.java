@@ -147,7 +147,7 @@ class SignedDocumentsTest {
                 """
                 {"auth":{"enabled":true,"revision":8},"before":{"at":"2026-01-02T11:59:30Z",
                 "auth":{"enabled":false,"revision":7}},"format":1,"lineage":"cdf818194e3a8c32-00ff",
-                "revision":47,"seenAt":"2026-01-02T12:00:00Z"}
+                "revision":47,"seenAt":"2026-01-02T12:00:00Z","writer":"0a0b0c0d"}
                 """),
         SUCCESSION(
                 Successions.Stored.class,

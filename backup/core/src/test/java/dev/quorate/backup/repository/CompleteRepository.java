@@ -165,7 +165,13 @@ final class CompleteRepository {
                         LINEAGE, backup.revision(), "0a0b0c0d", backup.keyspace().digest());
         put("match", LAYOUT.match(match), match);
         var change =
-                new AuthChange(LINEAGE, backup.auth(), backup.revision(), NOON, Optional.empty());
+                new AuthChange(
+                        LINEAGE,
+                        "0a0b0c0d",
+                        backup.auth(),
+                        backup.revision(),
+                        NOON,
+                        Optional.empty());
         put("authChange", LAYOUT.authChange(change), change);
         var acceptance = Suspicion.Acceptance.of(backup, "jane", NOON);
         put("acceptance", LAYOUT.acceptance(acceptance), acceptance);

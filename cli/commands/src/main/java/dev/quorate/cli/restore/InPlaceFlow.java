@@ -106,7 +106,12 @@ final class InPlaceFlow extends InPlaceOptions {
         var losses = new ArrayList<String>();
         plan.discards().ifPresent(lost -> losses.add(lost.description()));
         String label = plan.fromCluster().map("of cluster %s: "::formatted).orElse("so far: ");
-        plan.restore().ifPresent(restore -> losses.add(label + RestoreView.loss(restore)));
+        plan.restore()
+                .ifPresent(restore -> {
+                    // A loss of users and roles must be in the first line.
+                    int position = restore.lost().usersAndRoles().isPresent() ? 0 : losses.size();
+                    losses.add(position, label + RestoreView.loss(restore));
+                });
         losses.addAll(plan.sourceLacks());
         if (losses.isEmpty()) {
             losses.add(

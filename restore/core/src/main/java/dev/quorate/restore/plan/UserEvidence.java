@@ -8,7 +8,6 @@ import dev.quorate.backup.catalog.Manifest.Auth;
 import dev.quorate.backup.log.LogCatalog.Entry;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -30,9 +29,6 @@ record UserEvidence(
     /// disabling it raises the revision (`server/auth/store.go`).
     static final Comparator<Auth> ORDER =
             Comparator.comparingLong(Auth::revision).thenComparing(Auth::enabled);
-
-    /// A segment has the result of the archiver's last poll, and it polls every 30 seconds.
-    private static final Duration POLL_AGE_MAX = Duration.ofMinutes(1);
 
     /// The users and roles of the cluster at some moment between two times.
     ///
@@ -69,7 +65,8 @@ record UserEvidence(
             Instant at = entry.segment().notAfter();
             if (seen.revision() >= 0) {
                 var auth = new Auth(seen.enabled(), seen.revision());
-                sightings.add(new Sighting(auth, entry.last(), at.minus(POLL_AGE_MAX), at));
+                // A segment repeats the last poll, which is minutes old during a slow snapshot.
+                sightings.add(new Sighting(auth, entry.last(), Instant.MIN, at));
             }
         }
         for (AuthChange change : catalog.log().authChanges()) {

@@ -26,28 +26,36 @@ import java.util.stream.Collectors;
 /// @param corrupt the segments found to be corrupt
 /// @param leases the leases that an interrupted restore used, because segments merged since then
 ///   also contain later ones; empty to read them from the segments
+/// @param keysOnly whether the reader restores no users and roles
 public record RestoreRepository(
         BackupRepository backups,
         ChangeLog log,
         LogCatalog catalog,
         Optional<RestorableCatalog> fallbacks,
         Set<ObjectKey> corrupt,
-        Optional<ArchivedLeases> leases) {
+        Optional<ArchivedLeases> leases,
+        boolean keysOnly) {
     public RestoreRepository(
             BackupRepository backups,
             ChangeLog log,
             LogCatalog catalog,
             Optional<RestorableCatalog> fallbacks) {
-        this(backups, log, catalog, fallbacks, Set.of(), Optional.empty());
+        this(backups, log, catalog, fallbacks, Set.of(), Optional.empty(), false);
     }
 
     public RestoreRepository(BackupRepository backups, ChangeLog log, LogCatalog catalog) {
         this(backups, log, catalog, Optional.empty());
     }
 
+    /// Returns a copy for a reader of keys, whose fallback may have any users and roles.
+    public RestoreRepository forKeys() {
+        return new RestoreRepository(backups, log, catalog, fallbacks, corrupt, leases, true);
+    }
+
     /// Returns a copy that allows no fallback to another chain.
     public RestoreRepository withoutFallback() {
-        return new RestoreRepository(backups, log, catalog, Optional.empty(), corrupt, leases);
+        return new RestoreRepository(
+                backups, log, catalog, Optional.empty(), corrupt, leases, keysOnly);
     }
 
     /// Returns a copy for resuming after a member already has its data.
@@ -55,13 +63,13 @@ public record RestoreRepository(
     /// @param found the leases in that data
     public RestoreRepository resuming(ArchivedLeases found) {
         return new RestoreRepository(
-                backups, log, catalog, Optional.empty(), corrupt, Optional.of(found));
+                backups, log, catalog, Optional.empty(), corrupt, Optional.of(found), keysOnly);
     }
 
     /// Like [#resuming(ArchivedLeases)], if the interrupted restore has recorded no leases.
     public RestoreRepository resuming() {
         return new RestoreRepository(
-                backups, log, catalog, Optional.empty(), corrupt, Optional.empty());
+                backups, log, catalog, Optional.empty(), corrupt, Optional.empty(), keysOnly);
     }
 
     /// Returns a copy without the given segments. Lists the archive again, because missing segments
@@ -93,13 +101,20 @@ public record RestoreRepository(
                                 .toList()),
                 fallbacks,
                 Set.copyOf(keys),
-                leases);
+                leases,
+                keysOnly);
     }
 
     /// Returns a copy without the given backup.
     RestoreRepository without(Backup base) {
         return new RestoreRepository(
-                backups, log, catalog, fallbacks.map(all -> all.without(base)), corrupt, leases);
+                backups,
+                log,
+                catalog,
+                fallbacks.map(all -> all.without(base)),
+                corrupt,
+                leases,
+                keysOnly);
     }
 
     /// Returns the best remaining chain to the same revision. It must have the users and roles of
@@ -110,7 +125,7 @@ public record RestoreRepository(
                         all.withLog(catalog)
                                 .withUsersOf(chain.base())
                                 .chain(chain.lineage(), chain.revision()));
-        if (same.isEmpty() && catalog.mismatchAllowed()) {
+        if (same.isEmpty() && (keysOnly || catalog.mismatchAllowed())) {
             return anyFallbackFor(chain);
         }
         return same;

@@ -90,9 +90,8 @@ class RestoredUsersTest {
         stored.users(4);
         stored.segment(21, 30);
 
-        assertThat(loss(12)).as("a later poll has found the same users").isEmpty();
-        assertThat(loss(19).orElseThrow())
-                .as("that poll may be half a minute old")
+        assertThat(loss(12).orElseThrow())
+                .as("the first segment may repeat an old poll")
                 .contains("may be older");
         assertThat(loss(30).orElseThrow()).startsWith("users and roles are older than the target");
     }
@@ -118,6 +117,7 @@ class RestoredUsersTest {
                 .record(
                         new AuthChange(
                                 LINEAGE,
+                                "0a0b0c0d",
                                 new Manifest.Auth(true, 4),
                                 10,
                                 received(23),

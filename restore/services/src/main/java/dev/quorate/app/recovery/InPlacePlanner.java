@@ -364,7 +364,13 @@ public final class InPlacePlanner implements Closeable {
 
         var allNotes = new ArrayList<>(layout.notes());
         allNotes.addAll(PlanNote.ofAll(notes));
+        var losses = new ArrayList<>(choice.losses());
         if (data.named().isEmpty()) {
+            // This plan shows no preview, which says both for a named target.
+            data.point().users().loss().ifPresent(losses::addFirst);
+            if (!data.fromFile()) {
+                allNotes.addAll(PlanNote.ofAll(data.point().warnings()));
+            }
             allNotes.add(PlanNote.routine("Watchers must relist, and lease TTLs restart."));
         }
 
@@ -381,7 +387,7 @@ public final class InPlacePlanner implements Closeable {
                 work.order().revision(),
                 work.order().served(),
                 work.discards(),
-                work.withV2Loss(choice.losses()),
+                work.withV2Loss(losses),
                 layout.request().placements(),
                 layout.unreachable(),
                 layout.steps(),

@@ -186,7 +186,8 @@ public final class InPlaceRun {
                     planner.safeguards().requireNoNewFault(work, planner.view());
                     ReplacementWork installed = begin(replacement, source, confirmed);
                     recovered = installed.recovered(handle);
-                    usersLoss = installed.restore().point().users().loss();
+                    RestoreChain used = source.chain().orElse(installed.restore().point().chain());
+                    usersLoss = installed.source().users(used).loss();
                 }
                 return complete(
                         replacement,

@@ -19,6 +19,11 @@ record SelectedData(
         return named.orElse(null) instanceof RestoreTarget.File;
     }
 
+    /// Returns whether the data is from a file or a member, and not from the backups.
+    boolean fromFile() {
+        return point().target() instanceof RestoreTarget.File;
+    }
+
     boolean namedByTime() {
         return named.orElse(null) instanceof RestoreTarget.Time;
     }

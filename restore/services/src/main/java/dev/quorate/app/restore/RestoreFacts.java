@@ -426,10 +426,22 @@ public final class RestoreFacts implements SnapshotHistorySearch {
     /// Downloads the inputs of a restore point. The caller closes them.
     StagedInputs fetch(RestorePoint point, TransferListener listener)
             throws IOException, InterruptedException {
+        return fetch(point, source(point.target()), listener);
+    }
+
+    /// Like [#fetch(RestorePoint, TransferListener)], for a point from [#pointForKeys].
+    StagedInputs fetchKeys(RestorePoint point, TransferListener listener)
+            throws IOException, InterruptedException {
+        return fetch(point, source(point.target()).forKeys(), listener);
+    }
+
+    private StagedInputs fetch(
+            RestorePoint point, RestoreRepository source, TransferListener listener)
+            throws IOException, InterruptedException {
         var chain = point.chain();
         scope.repository().reader().requireDecryptable(chain.base().manifest());
         scratch().requireSpace(chain.rawBytes() - scope.repository().reader().reuse().bytes());
-        return StagedInputs.fetch(source(point.target()), chain, scratch(), listener);
+        return StagedInputs.fetch(source, chain, scratch(), listener);
     }
 
     private LogCursor openLog(LineageId lineage, long after) throws IOException {

@@ -6,7 +6,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.manager.spec.value.ClusterId;
 import dev.quorate.restore.RestoreReport;
-import dev.quorate.restore.plan.RestorePoint;
+import dev.quorate.restore.plan.RestoredUsers;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
 
 import java.nio.file.Path;
@@ -80,7 +80,7 @@ public record RestoreResult(
         }
     }
 
-    static RestoreResult of(RestorePoint point, RestoreReport report, PhaseTimes times) {
+    static RestoreResult of(RestoreReport report, RestoredUsers users, PhaseTimes times) {
         var verified = report.verification();
         return new RestoreResult(
                 Optional.of(report.cluster()),
@@ -93,21 +93,21 @@ public record RestoreResult(
                         verified.matchesSnapshot(),
                         Optional.of(new ClusterId(verified.clusterId()))),
                 RestoreContents.of(report.snapshot().contents()),
-                point.users().loss(),
+                users.loss(),
                 times);
     }
 
     static RestoreResult of(
-            Path file, RestorePoint point, RebuiltSnapshot snapshot, PhaseTimes times) {
+            Path file, RebuiltSnapshot snapshot, RestoredUsers users, PhaseTimes times) {
         return new RestoreResult(
                 Optional.empty(),
                 Optional.of(file.toString()),
-                point.lineage(),
+                snapshot.chain().lineage(),
                 snapshot.rebuilt().report().revision(),
                 0,
                 Verification.of(snapshot, snapshot.sample().isPresent(), Optional.empty()),
                 RestoreContents.of(snapshot.contents()),
-                point.users().loss(),
+                users.loss(),
                 times);
     }
 

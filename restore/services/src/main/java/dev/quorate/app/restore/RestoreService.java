@@ -41,7 +41,9 @@ import dev.quorate.restore.Restorer;
 import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.plan.Resolution;
 import dev.quorate.restore.plan.RestoreChain;
+import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.plan.RestoredUsers;
 import dev.quorate.restore.rebuild.ContentSummary;
 
 import java.io.IOException;
@@ -100,6 +102,17 @@ public final class RestoreService {
         public List<SpecDiff.Change> exposureTo(List<String> recipients) {
             return new SourceEncryption(preview.inputs().plan().base(), preview.inputs().source())
                     .exposureTo(recipients);
+        }
+
+        /// Says how the restored users and roles may differ from the target's.
+        ///
+        /// @param used differs from the planned chain after a fallback
+        public RestoredUsers users(RestoreChain used) throws IOException {
+            RestorePoint point = restore().point();
+            if (!used.base().equals(point.chain().base())) {
+                point = sources.resolver().withChain(point, used);
+            }
+            return point.users();
         }
 
         PhaseTimes times(PhaseClock run) {
@@ -491,7 +504,8 @@ public final class RestoreService {
             time.assign(report.phases());
             // The rest has created the CAs and the state of the cluster.
             time.end(Part.INSTALL);
-            return RestoreResult.of(plan.point(), report, planned.times(time));
+            return RestoreResult.of(
+                    report, planned.users(report.snapshot().chain()), planned.times(time));
         }
     }
 
@@ -552,7 +566,11 @@ public final class RestoreService {
             time.assign(Part.FETCH, rebuilt.fetch());
             time.end(Part.REBUILD);
             recordRates(scope, rebuilt.snapshot().chain(), 0, time.phases());
-            return RestoreResult.of(file, plan.point(), rebuilt.snapshot(), planned.times(time));
+            return RestoreResult.of(
+                    file,
+                    rebuilt.snapshot(),
+                    planned.users(rebuilt.snapshot().chain()),
+                    planned.times(time));
         } finally {
             staging.removeWhenEmpty();
         }
