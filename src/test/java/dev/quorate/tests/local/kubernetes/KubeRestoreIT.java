@@ -110,8 +110,19 @@ class KubeRestoreIT {
                                 .out())
                 .contains("namespace shop");
 
-        Instant deletedBy = Instant.now();
-        awaitArchive();
+        var keys =
+                quorate.succeed(
+                        "restore",
+                        "keys",
+                        "-c",
+                        "prod",
+                        "--prefix",
+                        "/registry/secrets/shop/",
+                        "--before-delete",
+                        "/registry/namespaces/shop");
+        assertThat(keys.out()).contains("/registry/secrets/shop/db");
+        assertThat(keys.err()).contains("Kubernetes began to delete the object");
+
         restore("-n", "shop").expect(7);
         var withoutKey =
                 quorate.run(
@@ -149,21 +160,6 @@ class KubeRestoreIT {
         assertThat(contents("shop")).isEqualTo(before);
         assertThat(get("shop", "configmap/settings").at("/metadata/ownerReferences/0/uid"))
                 .isEqualTo(get("shop", "widget/gear").at("/metadata/uid"));
-
-        var keys =
-                quorate.succeed(
-                        "restore",
-                        "keys",
-                        "-c",
-                        "prod",
-                        "--prefix",
-                        "/registry/secrets/shop/",
-                        "--before-delete",
-                        "/registry/namespaces/shop",
-                        "--deleted-before",
-                        deletedBy.toString());
-        assertThat(keys.out()).contains("/registry/secrets/shop/db");
-        assertThat(keys.err()).contains("Kubernetes began to delete the object");
     }
 
     @Test
