@@ -151,6 +151,27 @@ class ExactTargetsIT {
     }
 
     @Test
+    void beforeDeleteFindsTheLastDeletionOrRefuses() throws Exception {
+        var prod = new AdoptedEtcd(quorate, etcd, directory);
+        var daemon = prod.startDaemon();
+        String command = "restore keys --key key --values --before-delete key";
+        prod.put("key", "first");
+        etcd.etcdctl("del", "key");
+        prod.awaitArchived(prod.put("key", "second"));
+
+        etcd.etcdctl("del", "key");
+        long last = prod.put("key", "third");
+        assertThat(run(command).expect(0).out()).as("waits for the archiver").contains("second");
+
+        prod.awaitArchived(last);
+        daemon.kill();
+        etcd.etcdctl("del", "key");
+        CommandRun refused = run(command).expectRefusal(8, "may have been deleted again");
+        follow(refused, "stores the later changes").expect(0);
+        assertThat(run(command).expect(0).out()).contains("third");
+    }
+
+    @Test
     void latestRefusesToSkipABackupWithFewerKeys() throws Exception {
         for (int i = 0; i < 30; i++) {
             etcd.etcdctl("put", "old/" + i, "value");

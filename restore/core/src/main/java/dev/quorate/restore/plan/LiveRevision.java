@@ -7,4 +7,13 @@ import java.time.Instant;
 /// @param revision the highest revision that any member reported
 /// @param certain whether the read was linearizable, so that no higher revision existed
 /// @param at the time of the read
-public record LiveRevision(long revision, boolean certain, Instant at) {}
+/// @param atStart the revision when the command began. A search need not reach beyond it.
+public record LiveRevision(long revision, boolean certain, Instant at, long atStart) {
+    public LiveRevision(long revision, boolean certain, Instant at) {
+        this(revision, certain, at, revision);
+    }
+
+    public LiveRevision startingAt(long earlier) {
+        return new LiveRevision(revision, certain, at, earlier);
+    }
+}

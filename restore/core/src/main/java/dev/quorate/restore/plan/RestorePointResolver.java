@@ -423,7 +423,7 @@ public record RestorePointResolver(
     private boolean isOutrun(RestoreTarget.BeforeDelete target) {
         Range searched = lastSearched();
         return target.before().filter(time -> searched.until().isAfter(time.at())).isEmpty()
-                && live.filter(now -> now.revision() > searched.last()).isPresent();
+                && live.filter(now -> now.atStart() > searched.last()).isPresent();
     }
 
     /// The search also reads a snapshot with a suspect key count.

@@ -1,8 +1,8 @@
 package dev.quorate.app.recovery;
 
-import dev.quorate.Deadline;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.restore.ArchiveWait;
 import dev.quorate.backup.capture.SourceSelector;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
@@ -14,8 +14,6 @@ import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.history.RecordedState;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.segment.EncryptionHeader;
-import dev.quorate.backup.status.ArchiveWatermark;
-import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
@@ -35,11 +33,6 @@ import java.util.Set;
 record ArchivedState(Cluster cluster, BackupScope scope, ProgressListener progress) {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
-    /// Twice the default flush interval. The archive of a busy cluster is always slightly behind.
-    private static final Duration ARCHIVE_WAIT = Duration.ofSeconds(10);
-
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
-
     /// The state of the cluster at one moment.
     private record Current(LineageId lineage, long revision, Manifest.Auth users) {}
 
@@ -57,7 +50,7 @@ record ArchivedState(Cluster cluster, BackupScope scope, ProgressListener progre
                 archived.isEmpty()
                         ? RecordedState.of(base.get().manifest())
                         : RecordedState.of(archived.getLast().segment());
-        if (newest.revision() < now.get().revision() && !streaming(lineage)) {
+        if (newest.revision() < now.get().revision() && !ArchiveWait.streaming(cluster, lineage)) {
             return Optional.empty();
         }
         return Optional.of(newest);
@@ -78,8 +71,7 @@ record ArchivedState(Cluster cluster, BackupScope scope, ProgressListener progre
         LineageId lineage = now.get().lineage();
         long revision = now.get().revision();
         if (base.get().manifest().revision() < revision) {
-            Deadline.after(ARCHIVE_WAIT, cluster.clock())
-                    .await(POLL_INTERVAL, () -> !streaming(lineage) || archived(lineage, revision));
+            ArchiveWait.until(cluster, lineage, revision);
         }
         Optional<RestoreChain> chain = restorable().from(base.get(), revision);
         return chain.isPresent() && chain.get().passesThrough(confirmed) && usable(chain.get())
@@ -109,7 +101,8 @@ record ArchivedState(Cluster cluster, BackupScope scope, ProgressListener progre
     private Optional<Backup> base(Current now) throws IOException, InterruptedException {
         // Without an archiver, a new snapshot is the only check of the lineage of an adopted
         // cluster.
-        if (!cluster.can(Capability.GUARD_HISTORY) && !streaming(now.lineage())) {
+        if (!cluster.can(Capability.GUARD_HISTORY)
+                && !ArchiveWait.streaming(cluster, now.lineage())) {
             return Optional.empty();
         }
         return scope.catalog().backups().stream()
@@ -122,16 +115,6 @@ record ArchivedState(Cluster cluster, BackupScope scope, ProgressListener progre
 
     private RestorableCatalog restorable() throws IOException, InterruptedException {
         return new RestorableCatalog(scope.catalog(), scope.log().catalog(), scope.trustedKey());
-    }
-
-    private boolean streaming(LineageId lineage) throws IOException {
-        return ArchiverHeartbeat.follows(cluster.state(), lineage, cluster.clock().instant());
-    }
-
-    private boolean archived(LineageId lineage, long revision) throws IOException {
-        return ArchiveWatermark.read(cluster.state())
-                .filter(mark -> mark.lineage().equals(lineage) && mark.revision() >= revision)
-                .isPresent();
     }
 
     /// Reads every object, even if the restore has just used this backup. The restore may have read

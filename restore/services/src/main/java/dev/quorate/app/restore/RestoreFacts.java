@@ -21,6 +21,7 @@ import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCursor;
 import dev.quorate.backup.repository.Successions.Replacement;
 import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.manager.control.Cluster;
@@ -128,6 +129,13 @@ public final class RestoreFacts implements SnapshotHistorySearch {
     private static RestoreFacts read(
             BackupScope scope, RestoreTarget target, LiveProbe probe, ProgressListener progress)
             throws IOException, InterruptedException {
+        boolean active =
+                scope.cluster().isPresent()
+                        && scope.cluster().get().record().state() == State.ACTIVE;
+        Optional<Long> atStart = Optional.empty();
+        if (active && target instanceof RestoreTarget.BeforeDelete) {
+            atStart = awaitArchive(scope.cluster().get(), probe);
+        }
         // Read before the backup store, because a running archiver advances it.
         var highest = scope.highWatermark();
         var key = scope.requireTrust();
@@ -140,11 +148,11 @@ public final class RestoreFacts implements SnapshotHistorySearch {
         var log = scope.log();
         var branch = select(scope, all, target);
         var history = branch.history();
-        boolean active =
-                scope.cluster().isPresent()
-                        && scope.cluster().get().record().state() == State.ACTIVE;
         Optional<LiveRevision> live =
                 active ? probe.revision(scope.cluster().get()) : Optional.empty();
+        if (atStart.isPresent() && live.isPresent()) {
+            live = Optional.of(live.get().startingAt(atStart.get()));
+        }
         boolean certain = live.filter(LiveRevision::certain).isPresent();
         return new RestoreFacts(
                 scope,
@@ -159,6 +167,22 @@ public final class RestoreFacts implements SnapshotHistorySearch {
                 log,
                 live,
                 replaced);
+    }
+
+    /// Lets a running archiver store the changes up to now, so that a search finds the last
+    /// deletion. Returns the cluster's present revision.
+    private static Optional<Long> awaitArchive(Cluster cluster, LiveProbe probe)
+            throws IOException, InterruptedException {
+        Optional<LineageId> lineage =
+                ArchiverHeartbeat.read(cluster.state()).flatMap(ArchiverHeartbeat::lineageId);
+        if (lineage.isEmpty() || !ArchiveWait.streaming(cluster, lineage.get())) {
+            return Optional.empty();
+        }
+        Optional<Long> revision = probe.revision(cluster).map(LiveRevision::revision);
+        if (revision.isPresent()) {
+            ArchiveWait.until(cluster, lineage.get(), revision.get());
+        }
+        return revision;
     }
 
     /// Selects the branch that a restore target refers to. A snapshot alone is always restorable,
@@ -327,13 +351,28 @@ public final class RestoreFacts implements SnapshotHistorySearch {
         }
 
         if (!(target instanceof RestoreTarget.BeforeDelete(var key, _))
-                || !(resolution instanceof Resolution.Chosen(var point))
                 || decoder.key(key).isEmpty()) {
             return resolution;
         }
         var search =
                 new ObjectDeletionSearch(
                         scope.history(branch.history(), TransferListener.none()), decoder);
+        if (resolution instanceof Resolution.Unreachable refusal
+                && refusal.code() == ErrorCode.DELETION_NOT_ARCHIVED) {
+            // Just before its key is removed, a namespace is already empty.
+            NearestPoint removal = refusal.before().orElseThrow();
+            long intact = search.start(key, removal.lineage(), removal.revision()).revision();
+            return new Resolution.Unreachable(
+                    refusal.failure(),
+                    refusal.code(),
+                    refusal.problem(),
+                    catalog,
+                    Optional.of(new NearestPoint(removal.lineage(), intact, Optional.empty())),
+                    Optional.empty());
+        }
+        if (!(resolution instanceof Resolution.Chosen(var point))) {
+            return resolution;
+        }
         var start = search.start(key, point.lineage(), point.revision());
         // The resolver's first sentence names the revision at which the key was removed.
         var explanation =
