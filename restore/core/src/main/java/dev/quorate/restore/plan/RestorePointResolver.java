@@ -2,7 +2,6 @@ package dev.quorate.restore.plan;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
-import dev.quorate.KeyText;
 import dev.quorate.OperatorException;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
@@ -12,15 +11,12 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.log.LogCatalog.Unusable;
 import dev.quorate.backup.log.RecoveryWindow.Range;
-import dev.quorate.restore.plan.DeleteSearch.Deletion;
-import dev.quorate.restore.plan.DeleteSearch.Undetermined;
 import dev.quorate.restore.plan.Resolution.Chosen;
 import dev.quorate.restore.plan.Resolution.Unreachable;
 import dev.quorate.restore.plan.TimeSearch.Found;
 import dev.quorate.restore.plan.TimeSearch.Outside;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -37,7 +33,6 @@ public record RestorePointResolver(
         LogSearch log,
         SnapshotHistorySearch bases,
         Optional<LiveRevision> live) {
-    private static final Duration USUAL_LAG_MAX = Duration.ofMinutes(1);
 
     /// A resolved revision that may still turn out to have no chain.
     private record Resolved(
@@ -327,111 +322,10 @@ public record RestorePointResolver(
         if (limit.isPresent() && search(limit.get()) instanceof TimeSearch.Ambiguous answer) {
             return ambiguous(limit.get(), answer);
         }
-        var found =
-                new DeleteSearch(catalog, log, bases).find(target.key(), limit.orElse(Instant.MAX));
-        var until = limit.map(time -> " before " + Text.exactTime(time)).orElse("");
-        String unsearched =
-                isOutrun(target) ? "; the running cluster's later changes were not searched" : "";
-        if (found.isEmpty()) {
-            return new Unreachable(
-                    Failure.TARGET_UNREACHABLE,
-                    ErrorCode.NO_SUCH_DELETE,
-                    "no deletion of key '%s'%s found in the backups%s"
-                            .formatted(KeyText.of(target.key()), until, unsearched),
-                    catalog,
-                    Optional.empty(),
-                    Optional.empty());
-        }
-        return switch (found.get()) {
-            case DeleteSearch.UnknownKey _ ->
-                    new Unreachable(
-                            Failure.NOT_FOUND,
-                            ErrorCode.NO_SUCH_KEY,
-                            "key '%s' does not exist in the backups%s"
-                                    .formatted(KeyText.of(target.key()), unsearched),
-                            catalog,
-                            Optional.empty(),
-                            Optional.empty());
-            case Undetermined(var why, var before, var after) ->
-                    new Unreachable(
-                            Failure.TARGET_UNREACHABLE,
-                            outside(before.isPresent() && after.isPresent()),
-                            "cannot determine the last deletion of key '%s'%s: %s"
-                                    .formatted(KeyText.of(target.key()), until, why),
-                            catalog,
-                            before,
-                            after);
-            case Deletion deletion when mayBeDeletedAgain(target, deletion) ->
-                    new Unreachable(
-                            Failure.TARGET_UNREACHABLE,
-                            ErrorCode.DELETION_NOT_ARCHIVED,
-                            "cannot determine the last deletion of key '%s'%s: it was deleted at revision %d, but may have been deleted again in revisions %d to %d, which are in no backup"
-                                    .formatted(
-                                            KeyText.of(target.key()),
-                                            until,
-                                            deletion.revision(),
-                                            lastSearched().last() + 1,
-                                            live.orElseThrow().revision()),
-                            catalog,
-                            Optional.of(
-                                    new NearestPoint(
-                                            deletion.lineage(),
-                                            deletion.revision() - 1,
-                                            Optional.empty())),
-                            Optional.empty());
-            case Deletion deletion ->
-                    take(
-                            target,
-                            new Resolved(
-                                    deletion.lineage(),
-                                    deletion.revision() - 1,
-                                    Optional.empty(),
-                                    explanation(target, deletion)));
-        };
+        return new DeletionResolver(this, target).resolve();
     }
 
-    private List<String> explanation(RestoreTarget.BeforeDelete target, Deletion deletion) {
-        var explanation = new ArrayList<String>();
-        explanation.add(
-                "Key '%s' was deleted at revision %d%s. Using the revision before it."
-                        .formatted(
-                                KeyText.of(target.key()),
-                                deletion.revision(),
-                                deletion.time()
-                                        .map(TimeExplanation::between)
-                                        .map(when -> ", " + when)
-                                        .orElse("")));
-        if (isOutrun(target)) {
-            explanation.add(
-                    "Revisions %d to %d are not archived yet, and were not searched."
-                            .formatted(lastSearched().last() + 1, live.orElseThrow().revision()));
-        }
-        return explanation;
-    }
-
-    /// A busy cluster is always slightly ahead of its backups. That alone is no reason to refuse,
-    /// because the key would have to be both created and deleted in that short time.
-    private boolean mayBeDeletedAgain(RestoreTarget.BeforeDelete target, Deletion deletion) {
-        if (!isOutrun(target)) {
-            return false;
-        }
-        return deletion.recreated()
-                || lastSearched().end().plus(USUAL_LAG_MAX).isBefore(live.orElseThrow().at());
-    }
-
-    /// Returns whether the running cluster has later changes that may include the deletion.
-    private boolean isOutrun(RestoreTarget.BeforeDelete target) {
-        Range searched = lastSearched();
-        return target.before().filter(time -> searched.until().isAfter(time.at())).isEmpty()
-                && live.filter(now -> now.atStart() > searched.last()).isPresent();
-    }
-
-    /// The search also reads a snapshot with a suspect key count.
-    private Range lastSearched() {
-        return catalog.lastRange(catalog.withoutLost(catalog.lineages()).getFirst());
-    }
-
-    private static ErrorCode outside(boolean inGap) {
+    static ErrorCode outside(boolean inGap) {
         return inGap ? ErrorCode.TARGET_IN_GAP : ErrorCode.TARGET_OUTSIDE_WINDOW;
     }
 
