@@ -306,6 +306,35 @@ class MovedStoreScenariosTest {
     }
 
     @Test
+    void promotedSecondaryIsFoundBeforeThePrimaryIsMarked() throws IOException {
+        Story.play(story -> {
+            Path kit = losePrimaryAndManager(story);
+            StoreAddress secondary = store(story, "secondary");
+            recover(story, kit, secondary).expect(0);
+            backUp(story);
+
+            mountPrimary(story);
+
+            withoutState(story, LATEST, kit).expectRefusal(6, MOVED, "--store " + secondary);
+        });
+    }
+
+    @Test
+    void restoreFromThePrimaryNeedsNoSecondary() throws IOException {
+        Story.play(story -> {
+            Path kit = losePrimaryAndManager(story);
+            mountPrimary(story);
+            withoutState(story, LATEST, kit).expect(0);
+
+            Files.move(
+                    story.deployment.root.resolve("secondary"),
+                    story.deployment.root.resolve("gone"));
+
+            withoutState(story, LATEST, kit).expect(0);
+        });
+    }
+
+    @Test
     void markIsRetriedAfterTheKitIsUpdated() throws IOException {
         Story.play(story -> {
             Path kit = losePrimaryAndManager(story);

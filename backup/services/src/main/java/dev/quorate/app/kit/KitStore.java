@@ -9,6 +9,7 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.claim.SignedSettings;
+import dev.quorate.manager.claim.model.FencingToken;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.codec.SpecReader;
@@ -77,9 +78,12 @@ public final class KitStore {
         }
         BackupSettings newest = settings.get().newest();
         if (settings.get().isInUse(address) && !isOnlySecondary(newest, address)) {
-            return;
+            Optional<BackupSettings> promoted = promotedSecondary(kit, address, newest, trusted);
+            if (promoted.isEmpty()) {
+                return;
+            }
+            newest = promoted.get();
         }
-
         Remedy oldStore =
                 Remedy.repeat()
                         .withAll(address.asOf(Optional.empty()).arguments())
@@ -98,6 +102,56 @@ public final class KitStore {
         if (settings.isPresent() && settings.get().isMarked(address)) {
             notices.warning(describe(kit, address, settings.get().newest()));
         }
+    }
+
+    /// Returns the settings in the secondary if it has become the primary. The kit's store was down
+    /// then, and has no mark until the manager's next attempt.
+    private Optional<BackupSettings> promotedSecondary(
+            RecoveryKit kit, StoreAddress address, BackupSettings settings, List<String> trusted) {
+        Optional<StoreAddress> secondary =
+                settings.secondary().filter(other -> other.hasNoOtherServerThan(List.of(address)));
+        if (secondary.isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            Optional<SignedSettings.Version> there = newestVersion(kit, secondary.get(), trusted);
+            if (there.isEmpty()
+                    || !there.get()
+                            .spec()
+                            .backup()
+                            .store()
+                            .map(StoreAddress::id)
+                            .equals(secondary.map(StoreAddress::id))) {
+                return Optional.empty();
+            }
+            // After a swap of the two stores, the secondary can still have such settings from
+            // before.
+            FencingToken here = newestVersion(kit, address, trusted).orElseThrow().token();
+            return there.filter(version -> FencingToken.ORDER.compare(version.token(), here) > 0)
+                    .map(version -> version.spec().backup());
+        } catch (IOException | OperatorException _) {
+            // A restore from the primary must not depend on the secondary.
+            return Optional.empty();
+        }
+    }
+
+    private Optional<SignedSettings.Version> newestVersion(
+            RecoveryKit kit, StoreAddress address, List<String> trusted) throws IOException {
+        try (BackupStore store = stores.open(address)) {
+            var repository = BackupRepository.open(store, kit.cluster());
+            Optional<VerifyingKey> key = trustedKey(repository, kit, trusted);
+            if (key.isEmpty()) {
+                return Optional.empty();
+            }
+            return repository.claims(key.get(), "").settingsOfAnyCluster().newest();
+        }
+    }
+
+    private static Optional<VerifyingKey> trustedKey(
+            BackupRepository repository, RecoveryKit kit, List<String> trusted) throws IOException {
+        var fingerprints = new ArrayList<>(trusted);
+        fingerprints.add(kit.fingerprint());
+        return repository.successions().trust(fingerprints);
     }
 
     /// A secondary store lacks the newest backups.
@@ -130,11 +184,9 @@ public final class KitStore {
     private Optional<Settings> read(
             RecoveryKit kit, StoreAddress address, List<String> trusted, NoticeListener notices)
             throws IOException {
-        var fingerprints = new ArrayList<>(trusted);
-        fingerprints.add(kit.fingerprint());
         try (BackupStore store = stores.open(address)) {
             var repository = BackupRepository.open(store, kit.cluster());
-            Optional<VerifyingKey> key = repository.successions().trust(fingerprints);
+            Optional<VerifyingKey> key = trustedKey(repository, kit, trusted);
             if (key.isEmpty()) {
                 // The command itself refuses a store in which it trusts nothing.
                 return Optional.empty();

@@ -22,11 +22,11 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.Closeable;
 import java.io.IOException;
-import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /// Stores a cluster's spec, and releases its settings for upload. No other class does either, so
 /// protection is weakened only on purpose (ADR 12).
@@ -318,17 +318,12 @@ public record SettingsGate(StoredClusterState state) {
                 || !writable()) {
             return;
         }
-        Optional<URI> server = former.flatMap(SettingsGate::server);
-        if (server.isEmpty()
-                || server.equals(own.backup().store().flatMap(SettingsGate::server))
-                || server.equals(own.backup().secondary().flatMap(SettingsGate::server))) {
+        List<StoreAddress> known =
+                Stream.concat(own.backup().store().stream(), own.backup().secondary().stream())
+                        .toList();
+        if (former.get().hasNoOtherServerThan(known)) {
             state.formerStores().inherit(former.get());
         }
-    }
-
-    /// Returns empty for a directory, and for a cloud provider's own endpoint.
-    private static Optional<URI> server(StoreAddress store) {
-        return store.inBucket().flatMap(StoreAddress.Bucket::server);
     }
 
     /// Returns what the stored spec weakens without confirmation, as of the last [#compare].

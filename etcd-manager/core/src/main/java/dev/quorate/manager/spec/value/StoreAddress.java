@@ -82,6 +82,15 @@ public sealed interface StoreAddress permits StoreAddress.Directory, S3Address, 
     /// Returns the store's directory if it is on this machine, or mounted here.
     Optional<Path> directory();
 
+    /// Returns whether using this store sends credentials to no new server: it is a directory, at a
+    /// cloud provider's own endpoint, or on the server of a known store.
+    default boolean hasNoOtherServerThan(List<StoreAddress> known) {
+        Optional<URI> server = inBucket().flatMap(Bucket::server);
+        return server.isEmpty()
+                || known.stream()
+                        .anyMatch(other -> other.inBucket().flatMap(Bucket::server).equals(server));
+    }
+
     /// Returns whether the store is a service that other machines can reach too.
     default boolean isRemote() {
         return directory().isEmpty();
