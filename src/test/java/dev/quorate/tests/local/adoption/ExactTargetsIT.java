@@ -140,7 +140,8 @@ class ExactTargetsIT {
             run(reader + " --to-time " + noted).expectRefusal(8, "any revision from 2 to 4");
         }
         CommandRun keys = run("restore keys --key key --values --to-time " + noted).expect(8);
-        assertThat(follow(keys, "the changes in question").expect(0).out()).contains("key");
+        assertThat(follow(keys, "the changes in question").expect(0).out())
+                .containsPattern("3 +≤20");
         assertThat(follow(keys, "the first candidate").expect(0).out()).contains("v1");
         assertThat(follow(keys, "the last candidate").expect(0).out()).contains("bad");
         run("kube diff --from-time " + noted)

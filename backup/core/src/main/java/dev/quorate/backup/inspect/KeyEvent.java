@@ -2,6 +2,7 @@ package dev.quorate.backup.inspect;
 
 import dev.quorate.backup.format.LineageId;
 
+import java.time.Duration;
 import java.time.Instant;
 
 /// One change to a key.
@@ -29,6 +30,15 @@ public record KeyEvent(
         Instant notBefore,
         Instant notAfter,
         boolean timed) {
+    /// A running archiver knows the time of a change to about a second.
+    public static final Duration DOUBT_MAX = Duration.ofSeconds(10);
+
+    /// Returns whether the change happened shortly before [#notAfter]. One that was archived after
+    /// an outage may be much older.
+    public boolean hasExactTime() {
+        return timed && !notBefore.plus(DOUBT_MAX).isBefore(notAfter);
+    }
+
     /// The type of change.
     public enum Kind {
         CREATED,

@@ -67,7 +67,7 @@ public sealed interface HistoryEntry {
                 event.sub(),
                 event.notBefore(),
                 event.notAfter(),
-                event.timed(),
+                event.hasExactTime(),
                 KeyText.of(event.key()),
                 base64(event.key()),
                 exists ? event.valueBytes() : null,

@@ -141,7 +141,7 @@ public abstract sealed class KeyEventView implements HistoryVisitor {
             var deleted = change.kind() == KeyEvent.Kind.DELETED;
             row(
                     Long.toString(change.revision()),
-                    (change.timed() ? "" : "≤") + Text.exactTime(change.notAfter()),
+                    (change.hasExactTime() ? "" : "≤") + Text.exactTime(change.notAfter()),
                     HistoryEntry.op(change),
                     deleted ? "" : Long.toString(change.version()),
                     deleted ? "" : Text.size(change.valueBytes()),

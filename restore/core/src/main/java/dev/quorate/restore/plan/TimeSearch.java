@@ -4,6 +4,7 @@ import dev.quorate.Text;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
+import dev.quorate.backup.inspect.KeyEvent;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -19,8 +20,7 @@ import java.util.stream.Stream;
 ///
 /// @param live the revision of the running cluster, which belongs to the most recent lineage
 record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevision> live) {
-    /// A running archiver knows the time of a change to about a second.
-    static final Duration DOUBT_MAX = Duration.ofSeconds(10);
+    static final Duration DOUBT_MAX = KeyEvent.DOUBT_MAX;
 
     private static final String CLOCK_JUMPED = "the daemon's clock has jumped";
 

@@ -378,7 +378,7 @@ public final class ObjectService {
                                     event.lineage(),
                                     event.revision(),
                                     event.notAfter(),
-                                    event.timed(),
+                                    event.hasExactTime(),
                                     op,
                                     changes(key, before, after, warnings)));
         }
