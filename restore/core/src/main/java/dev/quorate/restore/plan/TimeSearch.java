@@ -105,7 +105,7 @@ record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevisio
         long certain = evidence.lastCertain();
         var segment = evidence.segmentFrom(certain + 1);
         if (segment.isEmpty()) {
-            return afterLastSegment(lineage, time, evidence);
+            return withoutNextChange(lineage, time, evidence);
         }
         long revision = Math.max(certain, segment.get().first() - 1);
         var point =
@@ -113,7 +113,7 @@ record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevisio
                         .filter(known -> known.revision() == revision && !known.at().isAfter(time))
                         .findFirst();
         if (revision > certain && point.isEmpty()) {
-            return outside(lineage, time);
+            return withoutNextChange(lineage, time, evidence);
         }
         var next = evidence.timeOf(revision + 1);
         var last =
@@ -129,7 +129,9 @@ record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevisio
                 evidence.firstJump());
     }
 
-    private Answer afterLastSegment(LineageId lineage, Instant time, TimeEvidence evidence)
+    /// At the end of the archive or before a gap, only a later point with the same revision shows
+    /// that nothing had changed.
+    private Answer withoutNextChange(LineageId lineage, Instant time, TimeEvidence evidence)
             throws IOException {
         Optional<LiveRevision> asked = catalog.isCurrent(lineage) ? live : Optional.empty();
         var last =

@@ -335,6 +335,17 @@ class TargetResolutionTest {
     }
 
     @Test
+    void resolvesQuietTimeBeforeGapThatASnapshotConfirms() throws Exception {
+        shelf.withAGap();
+        Instant snapshot = TestRepository.received(20).plusSeconds(60);
+        shelf.base(shelf.manifest(TestRepository.LINEAGE, 20, -1, snapshot));
+
+        assertThat(chosen(at(snapshot.minusSeconds(30))).revision()).isEqualTo(20);
+        assertThat(unreachable(at(snapshot.plusSeconds(1))).code())
+                .isEqualTo(ErrorCode.TARGET_IN_GAP);
+    }
+
+    @Test
     void timeAfterLastChangeRequiresConfirmationFromCluster() throws Exception {
         shelf.archived();
         var time = TestRepository.received(60).plusSeconds(100);
