@@ -8,8 +8,10 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.cluster.Timeouts;
 import dev.quorate.app.recovery.InPlacePlan;
+import dev.quorate.app.recovery.InPlacePreview;
 import dev.quorate.app.recovery.InPlaceResult;
 import dev.quorate.app.recovery.InPlaceRun;
+import dev.quorate.app.restore.RestoreService;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.output.ExitCode;
@@ -56,24 +58,27 @@ final class InPlaceFlow extends InPlaceOptions {
     /// @param recovery whether the cluster had lost quorum, so that an undo is no way back
     int execute(InPlaceRun run, InPlacePlan plan, boolean recovery, Terminal terminal)
             throws IOException, InterruptedException {
+        InPlacePreview shown = plan.preview();
         if (change.dryRun) {
-            terminal.warnOfWeakening(plan.cluster(), run.weakenings(plan));
+            terminal.warnOfWeakening(shown.cluster(), run.weakenings(plan));
             printDryRun(run, plan, output.format, terminal, terminal::note);
             return ExitCode.DONE;
         }
         lines(plan, terminal.verbose()).forEach(terminal::note);
         run.requireConsent();
         String consequence =
-                (plan.resumed() && plan.discards().isEmpty()
+                (shown.resumed() && shown.discards().isEmpty()
                                 ? "This finishes the restore of cluster \"%s\"."
                                 : "This stops cluster \"%s\" and replaces its data. The current"
                                         + " data is quarantined, not deleted.")
-                        .formatted(plan.cluster());
+                        .formatted(shown.cluster());
         SettingsConfirmation confirmed =
                 terminal.confirmWeakening(
-                        plan.cluster(),
+                        shown.cluster(),
                         run.weakenings(plan),
-                        () -> terminal.confirmByName(change, confirm, plan.cluster(), consequence));
+                        () ->
+                                terminal.confirmByName(
+                                        change, confirm, shown.cluster(), consequence));
         var result = run.apply(plan, confirmed);
         terminal.print(result, output.format, _ -> print(result, recovery, terminal));
         return ExitCode.DONE;
@@ -91,27 +96,26 @@ final class InPlaceFlow extends InPlaceOptions {
         }
         run.requireConsent();
         if (format.document()) {
-            terminal.data(plan, format);
+            terminal.data(plan.preview(), format);
             return;
         }
-        for (int i = 0; i < plan.steps().size(); i++) {
-            details.accept("%4d. %s".formatted(i + 1, plan.steps().get(i)));
+        List<String> steps = plan.preview().steps();
+        for (int i = 0; i < steps.size(); i++) {
+            details.accept("%4d. %s".formatted(i + 1, steps.get(i)));
         }
         terminal.data(
-                "Would take %s. Nothing was changed."
-                        .formatted(Text.count(plan.steps().size(), "step")));
+                "Would take %s. Nothing was changed.".formatted(Text.count(steps.size(), "step")));
     }
 
-    private static List<String> dataLoss(InPlacePlan plan) {
+    private static List<String> dataLoss(InPlacePreview plan, Optional<RestoreService.Plan> named) {
         var losses = new ArrayList<String>();
         plan.discards().ifPresent(lost -> losses.add(lost.description()));
         String label = plan.fromCluster().map("of cluster %s: "::formatted).orElse("so far: ");
-        plan.restore()
-                .ifPresent(restore -> {
-                    // A loss of users and roles must be in the first line.
-                    int position = restore.lost().usersAndRoles().isPresent() ? 0 : losses.size();
-                    losses.add(position, label + RestoreView.loss(restore));
-                });
+        named.ifPresent(restore -> {
+            // A loss of users and roles must be in the first line.
+            int position = restore.lost().usersAndRoles().isPresent() ? 0 : losses.size();
+            losses.add(position, label + RestoreView.loss(restore));
+        });
         losses.addAll(plan.sourceLacks());
         if (losses.isEmpty()) {
             losses.add(
@@ -144,8 +148,9 @@ final class InPlaceFlow extends InPlaceOptions {
         return lines;
     }
 
-    private static List<String> lines(InPlacePlan plan, boolean verbose) {
-        var lines = new ArrayList<>(dataLoss(plan));
+    private static List<String> lines(InPlacePlan planned, boolean verbose) {
+        InPlacePreview plan = planned.preview();
+        var lines = new ArrayList<>(dataLoss(plan, planned.named()));
         plan.fromCluster()
                 .ifPresent(name -> lines.add(field("Source", "the backups of cluster " + name)));
         if (!plan.sources().isEmpty()) {
@@ -172,7 +177,7 @@ final class InPlaceFlow extends InPlaceOptions {
             lines.addAll(table.lines());
             lines.add("");
         }
-        plan.restore()
+        planned.named()
                 .ifPresentOrElse(
                         restore -> RestoreView.planAfterLoss(restore, verbose).forEach(lines::add),
                         () -> lines.add(field("Target", target(plan))));
@@ -242,7 +247,7 @@ final class InPlaceFlow extends InPlaceOptions {
                                 Text.count(result.keys().orElseThrow(), "key")));
     }
 
-    private static String target(InPlacePlan plan) {
+    private static String target(InPlacePreview plan) {
         if (plan.resumed() && plan.revision() == 0) {
             return "the data that is already installed; its revision is unknown";
         }

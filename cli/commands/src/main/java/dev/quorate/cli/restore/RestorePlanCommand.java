@@ -4,14 +4,13 @@ import dev.quorate.Remedy;
 import dev.quorate.SafetyCheck;
 import dev.quorate.app.recovery.InPlacePlan;
 import dev.quorate.app.recovery.InPlacePlanner;
-import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreService;
+import dev.quorate.app.restore.UnreachableTarget;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.ManagedSpec;
-import dev.quorate.restore.RestorePlan;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -80,7 +79,7 @@ public final class RestorePlanCommand extends TargetCommand {
                 terminal,
                 terminal::data);
         if (!given.output.format.document()) {
-            terminal.next(run.withAll(inPlaceArguments(plan.cluster())));
+            terminal.next(run.withAll(inPlaceArguments(plan.preview().cluster())));
         }
         return ExitCode.DONE;
     }
@@ -115,18 +114,17 @@ public final class RestorePlanCommand extends TargetCommand {
                         given.history,
                         terminal)) {
             switch (source.service().preview(request, inspect, terminal)) {
-                case RestorePreview.Reachable preview -> {
-                    var next = runCommand(source.service(), preview);
+                case RestoreService.Plan plan -> {
+                    var next = runCommand(source.service(), plan);
                     terminal.print(
-                            preview,
+                            plan.preview(),
                             given.output.format,
                             _ -> {
-                                RestoreView.plan(preview, terminal.verbose())
-                                        .forEach(terminal::data);
+                                RestoreView.plan(plan, terminal.verbose()).forEach(terminal::data);
                                 terminal.next(next);
                             });
                 }
-                case RestorePreview.Unreachable unreachable -> {
+                case UnreachableTarget unreachable -> {
                     terminal.print(unreachable, given.output.format, _ -> {});
                     throw new AfterOutputException(unreachable.error());
                 }
@@ -136,19 +134,18 @@ public final class RestorePlanCommand extends TargetCommand {
     }
 
     /// Returns the command that runs this plan: the same options, and whatever a run needs besides.
-    private Remedy runCommand(RestoreService service, RestorePreview.Reachable preview)
-            throws IOException {
+    private Remedy runCommand(RestoreService service, RestoreService.Plan plan) throws IOException {
         String name = service.sourceName();
-        RestoreRequest request = preview.inputs().request();
-        RestorePlan plan = preview.inputs().plan();
+        RestoreRequest request = plan.request();
+
         var options = RestoreOptions.repeated(spec.commandLine(), name, request.target());
-        if (plan.base().encryption().isPresent()) {
+        if (plan.restore().base().encryption().isPresent()) {
             options.putIfAbsent("--identity", List.of("--identity", "FILE"));
         }
         if (!(request.destination() instanceof RestoreRequest.Undecided)) {
             return RestoreOptions.runCommand(options);
         }
-        if (!(preview.inputs().source().orElse(null) instanceof ManagedSpec managed)) {
+        if (!(plan.source().orElse(null) instanceof ManagedSpec managed)) {
             return RestoreOptions.runCommand(options).with("--to-file", name + "-restored.db");
         }
         if (!managed.onServers()) {
@@ -161,6 +158,6 @@ public final class RestorePlanCommand extends TargetCommand {
                 .with("--as", service.freeName(), "-f", "SPEC")
                 .comment(
                         "SPEC is a spec file with this name, the new hosts and version "
-                                + plan.version());
+                                + plan.restore().version());
     }
 }

@@ -86,17 +86,17 @@ public final class RestoreRunCommand extends TargetCommand {
                         terminal)) {
             var service = source.service();
             var plan = service.plan(request, change.lockTimeout(), terminal);
-            var preview = plan.preview();
+
             if (!change.dryRun || !output.format.document()) {
-                RestoreView.plan(preview, terminal.verbose()).forEach(terminal::note);
+                RestoreView.plan(plan, terminal.verbose()).forEach(terminal::note);
             }
             List<SpecDiff.Change> weakenings = service.weakenings(plan);
             if (change.dryRun) {
-                preview.inputs()
-                        .spec()
+                plan.spec()
                         .ifPresent(
                                 restored -> terminal.warnOfWeakening(restored.name(), weakenings));
-                terminal.print(preview, output.format, _ -> terminal.data("Nothing was changed."));
+                terminal.print(
+                        plan.preview(), output.format, _ -> terminal.data("Nothing was changed."));
                 return ExitCode.DONE;
             }
             SettingsConfirmation confirmed = SettingsConfirmation.NONE;
@@ -120,7 +120,7 @@ public final class RestoreRunCommand extends TargetCommand {
                         services()
                                 .kitReader()
                                 .recordOf(
-                                        preview.inputs().plan().base().cluster(),
+                                        plan.restore().base().cluster(),
                                         givenKit().stream().toList());
             }
             var result =
@@ -133,7 +133,7 @@ public final class RestoreRunCommand extends TargetCommand {
             if (sourceKit.isPresent()) {
                 services().kitReader().passOn(sourceKit.get(), result.cluster().orElseThrow());
             }
-            RestorePlan restored = preview.inputs().plan();
+            RestorePlan restored = plan.restore();
             boolean continuesRepository =
                     result.cluster().equals(Optional.of(restored.base().cluster()));
             if (continuesRepository) {

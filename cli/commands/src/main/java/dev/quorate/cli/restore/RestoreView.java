@@ -8,6 +8,7 @@ import dev.quorate.app.restore.RestoreContents;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreResult;
+import dev.quorate.app.restore.RestoreService;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.manager.replace.PlanNote;
@@ -29,44 +30,42 @@ final class RestoreView {
 
     private RestoreView() {}
 
-    static List<String> plan(RestorePreview.Reachable preview, boolean verbose) {
+    static List<String> plan(RestoreService.Plan plan, boolean verbose) {
         var lines = new ArrayList<String>();
-        lines.add(field(DATA_LOSS, loss(preview)));
-        lines.addAll(planAfterLoss(preview, verbose));
+        lines.add(field(DATA_LOSS, loss(plan)));
+        lines.addAll(planAfterLoss(plan, verbose));
         return lines;
     }
 
-    static String loss(RestorePreview.Reachable preview) {
-        if (preview.inputs().plan().point().lineage().imported()) {
+    static String loss(RestoreService.Plan plan) {
+        if (plan.point().lineage().imported()) {
             return "all changes made after the snapshot was taken";
         }
-        return preview.lost().text();
+        return plan.lost().text();
     }
 
-    static List<String> planAfterLoss(RestorePreview.Reachable preview, boolean verbose) {
-        var point = preview.inputs().plan().point();
-
+    static List<String> planAfterLoss(RestoreService.Plan plan, boolean verbose) {
+        var point = plan.point();
+        RestorePreview preview = plan.preview();
         var lines = new ArrayList<String>();
         lines.add(field("Target", target(point)));
         preview.explanation().forEach(text -> lines.add(field("", text)));
         if (!(point.target() instanceof RestoreTarget.File)) {
-            lines.addAll(download(preview));
+            lines.addAll(download(point, preview));
         }
 
-        lines.add(estimate(preview.estimate(), preview.inputs().members() > 0));
+        lines.add(estimate(preview.estimate(), plan.members() > 0));
         preview.contents()
                 .map(RestoreView::contents)
-                .or(() -> preview.inputs().inspectionSkipped().map(InspectionSkipped::text))
+                .or(() -> plan.inspectionSkipped().map(InspectionSkipped::text))
                 .ifPresent(text -> lines.add(field("Contents", text)));
 
         lines.add(
                 field(
                         "Result",
                         "%s, etcd %s"
-                                .formatted(
-                                        destination(preview),
-                                        preview.inputs().plan().options().version())));
-        preview.inputs().spec().ifPresent(spec -> lines.add(field("Backups", backups(spec))));
+                                .formatted(destination(plan), plan.restore().options().version())));
+        plan.spec().ifPresent(spec -> lines.add(field("Backups", backups(spec))));
         var label = "Changes";
         for (var difference : preview.differences()) {
             lines.add(field(label, difference.toString()));
@@ -156,8 +155,7 @@ final class RestoreView {
         return "%-10s %s".formatted(label, Text.printable(Text.withShortKeys(text)));
     }
 
-    private static List<String> download(RestorePreview.Reachable preview) {
-        var point = preview.inputs().plan().point();
+    private static List<String> download(RestorePoint point, RestorePreview preview) {
         var base = preview.base();
         var manifest = point.chain().base().manifest();
         var origin =
@@ -218,17 +216,15 @@ final class RestoreView {
                         spec.backup().recipients().isEmpty() ? "not encrypted" : "encrypted");
     }
 
-    private static String destination(RestorePreview.Reachable preview) {
-        return switch (preview.inputs().request().destination()) {
+    private static String destination(RestoreService.Plan plan) {
+        return switch (plan.request().destination()) {
             case RestoreRequest.Undecided _ -> "new cluster or snapshot file";
             case RestoreRequest.InPlace cluster ->
                     "cluster %s in place, with the same CAs".formatted(cluster.name());
             case RestoreRequest.ToFile(var file) -> "snapshot file " + file;
             case RestoreRequest.NewCluster cluster ->
                     "new cluster %s with %s and a new cluster ID"
-                            .formatted(
-                                    cluster.name(),
-                                    Text.count(preview.inputs().members(), "member"));
+                            .formatted(cluster.name(), Text.count(plan.members(), "member"));
         };
     }
 

@@ -17,6 +17,7 @@ import dev.quorate.app.backup.KeyHistoryService;
 import dev.quorate.app.kube.KubeDeletionService;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreService;
+import dev.quorate.app.restore.UnreachableTarget;
 import dev.quorate.app.status.model.DaemonRecipients;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.KeyScope;
@@ -24,7 +25,6 @@ import dev.quorate.backup.inspect.MassDeletionDetector;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.release.Machine;
-import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
 
 import java.io.IOException;
@@ -324,7 +324,7 @@ final class RestoreAdvisor {
 
     private RestoreAdvice plan(RestoreTarget target) throws IOException, InterruptedException {
         return switch (service.outline(target)) {
-            case RestorePreview.Unreachable unreachable -> {
+            case UnreachableTarget unreachable -> {
                 var nearest = unreachable.nearest();
                 boolean ambiguous = unreachable.reason() == ErrorCode.TIME_AMBIGUOUS;
                 String earlier = ambiguous ? "first candidate" : "nearest earlier point";
@@ -338,7 +338,8 @@ final class RestoreAdvisor {
                         commands,
                         notes);
             }
-            case RestorePreview.Reachable preview -> {
+            case RestoreService.Plan plan -> {
+                RestorePreview preview = plan.preview();
                 var point = preview.nearest().before().orElseThrow();
                 // Users and roles can change within a revision, so a revision cannot replace a
                 // time.
@@ -360,9 +361,9 @@ final class RestoreAdvisor {
                                             .withAll(option)
                                             .with("--as", service.freeName(), "--local", members)));
                 }
-                RestorePoint resolved = preview.inputs().plan().point();
-                notes.addAll(resolved.warnings());
-                notes.addAll(resolved.users().notes());
+
+                notes.addAll(plan.point().warnings());
+                notes.addAll(plan.point().users().notes());
                 yield new RestoreAdvice(
                         Optional.of(
                                 new RestoreAdvice.Point(

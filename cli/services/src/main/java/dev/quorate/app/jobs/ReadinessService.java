@@ -19,6 +19,7 @@ import dev.quorate.app.restore.RestorePreflight;
 import dev.quorate.app.restore.RestorePreflight.Depth;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreService;
+import dev.quorate.app.restore.UnreachableTarget;
 import dev.quorate.app.status.FactReader;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.manager.control.AdoptedCluster;
@@ -186,20 +187,20 @@ public final class ReadinessService {
         try (BackupScope scope =
                 repositories.openForReading(cluster.name(), StoreChoice.CONFIGURED)) {
             RestoreService service = restores.apply(scope);
-            RestorePreview preview = service.outline(new RestoreTarget.Newest());
+            RestoreService.Outcome outcome = service.outline(new RestoreTarget.Newest());
             // The prerequisites do not depend on which history the operator chooses.
-            if (preview instanceof RestorePreview.Unreachable refused
+            if (outcome instanceof UnreachableTarget refused
                     && refused.reason() == ErrorCode.HISTORY_REPLACED) {
                 RestorePreview.Point earlier = refused.nearest().before().orElseThrow();
-                preview =
+                outcome =
                         service.outline(
                                 new RestoreTarget.Revision(
                                         earlier.revision(), Optional.of(earlier.lineage())));
             }
             RestorePlan plan =
-                    switch (preview) {
-                        case RestorePreview.Reachable found -> found.inputs().plan();
-                        case RestorePreview.Unreachable none -> throw none.error();
+                    switch (outcome) {
+                        case RestoreService.Plan found -> found.restore();
+                        case UnreachableTarget none -> throw none.error();
                     };
             Backup base = plan.point().chain().base();
             if (base.suspect()) {

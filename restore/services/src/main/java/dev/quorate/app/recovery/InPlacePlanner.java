@@ -8,7 +8,6 @@ import dev.quorate.Subcommand;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.host.ClusterBinaries;
-import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Manifest;
@@ -376,26 +375,28 @@ public final class InPlacePlanner implements Closeable {
 
         ReplacementWork work = work(request, data, layout);
         Duration planning = commandTime.elapsed();
-        RestorePreview.Reachable preview = source.preview().plannedIn(planning);
-
+        RestoreService.Plan timed = source.plannedIn(planning);
+        Optional<RestoreService.Plan> named = data.named().map(_ -> timed);
         return new InPlacePlan(
-                record.name(),
-                cluster.options().fromCluster(),
-                /* resumed= */ false,
-                choice.sources(),
-                choice.selected().map(usable -> usable.source().name()),
-                work.order().revision(),
-                work.order().served(),
-                work.discards(),
-                work.withV2Loss(losses),
-                layout.request().placements(),
-                layout.unreachable(),
-                layout.steps(),
-                allNotes,
-                data.named().isPresent() ? Optional.of(preview) : Optional.empty(),
-                Optional.of(preview.estimate()),
+                Optional.of(work),
+                named,
                 planning,
-                Optional.of(work));
+                new InPlacePreview(
+                        record.name(),
+                        cluster.options().fromCluster(),
+                        /* resumed= */ false,
+                        choice.sources(),
+                        choice.selected().map(usable -> usable.source().name()),
+                        work.order().revision(),
+                        work.order().served(),
+                        work.discards(),
+                        work.withV2Loss(losses),
+                        layout.request().placements(),
+                        layout.unreachable(),
+                        layout.steps(),
+                        allNotes,
+                        named.map(RestoreService.Plan::preview),
+                        Optional.of(timed.estimate())));
     }
 
     private ReplacementWork work(Request request, SelectedData data, InPlaceDriver.Layout layout)

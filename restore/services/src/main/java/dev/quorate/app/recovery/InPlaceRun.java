@@ -197,7 +197,7 @@ public final class InPlaceRun {
                 throw interrupted;
             } catch (OperatorException | IOException failed) {
                 boolean mayBeStopped =
-                        confirmed.resumed() || !handle.record().equals(cluster.record());
+                        confirmed.work().isEmpty() || !handle.record().equals(cluster.record());
                 throw withSurvivorCopy(
                         explain(Errors.toOperatorException(failed), source, mayBeStopped));
             }

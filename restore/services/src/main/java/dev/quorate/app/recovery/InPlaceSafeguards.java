@@ -203,8 +203,7 @@ final class InPlaceSafeguards {
         // A recovery restores the newest users, and a second download would extend the outage.
         if (!recovery) {
             boolean continued =
-                    cluster.options().fromCluster().isEmpty()
-                            && source.preview().lost().revisionCompared();
+                    cluster.options().fromCluster().isEmpty() && source.lost().revisionCompared();
             plannedLogin =
                     login.get()
                             .plan(

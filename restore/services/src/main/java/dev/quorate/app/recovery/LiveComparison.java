@@ -7,7 +7,7 @@ import dev.quorate.Remedy;
 import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.restore.RestorePreview;
+import dev.quorate.app.restore.RestoreService;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.history.LiveContent;
 import dev.quorate.backup.history.RecordedState;
@@ -31,20 +31,20 @@ record LiveComparison(InPlaceCluster cluster, InPlacePlan plan, Optional<Recorde
     }
 
     /// Returns the restore of the plan, if that has assumed that the cluster continues its backups.
-    private Optional<RestorePreview.Reachable> assumed() {
-        if (plan.fromCluster().isPresent()) {
+    private Optional<RestoreService.Plan> assumed() {
+        if (cluster.options().fromCluster().isPresent()) {
             return Optional.empty();
         }
-        return plan.restore().filter(preview -> preview.lost().revisionCompared());
+        return plan.named().filter(named -> named.lost().revisionCompared());
     }
 
     private Optional<RecordedState> planned() {
-        return assumed().map(preview -> preview.inputs().plan().point().chain().lastState());
+        return assumed().map(named -> named.point().chain().lastState());
     }
 
     /// Returns whether the plan has counted no lost revision, on that assumption alone.
     private boolean planHasNoLoss() {
-        return assumed().filter(preview -> preview.lost().firstRevision().isEmpty()).isPresent();
+        return assumed().filter(named -> named.lost().firstRevision().isEmpty()).isPresent();
     }
 
     /// Runs the preparation and the comparison. If neither the plan nor the archive depends on the

@@ -73,22 +73,24 @@ record Resumption(InPlaceCluster cluster, ClusterBinaries binaries, Stopwatch co
             discards = Optional.of(Discards.unknown(last.request(), last.revision()));
         }
         return new InPlacePlan(
-                record.name(),
-                cluster.options().fromCluster(),
-                true,
-                List.of(),
-                Optional.empty(),
-                last.revision(),
-                last.served(),
-                discards,
-                List.of(),
-                request.placements(),
-                List.of(),
-                cluster.driver().remaining(request, next),
-                PlanNote.ofAll(notes),
                 Optional.empty(),
                 Optional.empty(),
                 commandTime.elapsed(),
-                Optional.empty());
+                new InPlacePreview(
+                        record.name(),
+                        cluster.options().fromCluster(),
+                        true,
+                        List.of(),
+                        Optional.empty(),
+                        last.revision(),
+                        last.served(),
+                        discards,
+                        List.of(),
+                        request.placements(),
+                        List.of(),
+                        cluster.driver().remaining(request, next),
+                        PlanNote.ofAll(notes),
+                        Optional.empty(),
+                        Optional.empty()));
     }
 }

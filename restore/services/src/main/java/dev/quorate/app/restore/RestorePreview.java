@@ -1,26 +1,17 @@
 package dev.quorate.app.restore;
 
-import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
-import dev.quorate.ErrorCode;
-import dev.quorate.OperatorException;
-import dev.quorate.StableCode;
 import dev.quorate.Text;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.manager.replace.PlanNote;
-import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
-import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.plan.NearestPoint;
-import dev.quorate.restore.plan.Resolution;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.plan.RestorePoint;
-import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.RevisionTime;
 
 import java.time.Duration;
@@ -29,142 +20,72 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// The description of a planned restore, or the reason why its target is unreachable.
-public sealed interface RestorePreview {
-    /// A restore that is possible.
-    ///
-    /// @param bytes the download size
-    /// @param contents empty if the backup was not inspected
-    /// @param differences how the spec of the new cluster differs from that of the source
-    record Reachable(
-            boolean restorable,
-            Target target,
-            LineageId lineage,
-            Base base,
-            Segments segments,
-            long bytes,
-            Duration estimateSeconds,
-            Estimate estimate,
-            Optional<RestoreContents> contents,
-            Lost lost,
-            List<String> explanation,
-            @JsonProperty("notes") List<PlanNote> caveats,
-            List<SpecDiff.Change> differences,
-            Nearest nearest,
-            @JsonIgnore Inputs inputs)
-            implements RestorePreview {
-        /// Adds the time that planning has taken to the estimate.
-        public Reachable plannedIn(Duration planning) {
-            PhaseTimes phases = estimate.phases().withPlan(planning);
-            return new Reachable(
-                    restorable,
-                    target,
-                    lineage,
-                    base,
-                    segments,
-                    bytes,
-                    phases.total(),
-                    new Estimate(phases, estimate.firstGuess()),
-                    contents,
-                    lost,
-                    explanation,
-                    caveats,
-                    differences,
-                    nearest,
-                    inputs);
+/// The description of a planned restore, as `-o json` prints it.
+///
+/// @param bytes the download size
+/// @param contents empty if the backup was not inspected
+/// @param differences how the spec of the new cluster differs from that of the source
+public record RestorePreview(
+        boolean restorable,
+        Target target,
+        LineageId lineage,
+        Base base,
+        Segments segments,
+        long bytes,
+        Duration estimateSeconds,
+        Estimate estimate,
+        Optional<RestoreContents> contents,
+        Lost lost,
+        List<String> explanation,
+        @JsonProperty("notes") List<PlanNote> caveats,
+        List<SpecDiff.Change> differences,
+        Nearest nearest) {
+    static RestorePreview of(RestoreService.Plan plan, Estimate estimate) {
+        var point = plan.point();
+        var chain = point.chain();
+        var manifest = chain.base().manifest();
+        var lineage = point.lineage();
+        var notAfter = point.time().map(RevisionTime::notAfter);
+        var time =
+                manifest.revision() == point.revision()
+                        ? notAfter.or(() -> Optional.of(manifest.takenAt()))
+                        : notAfter;
+        var lost = plan.lost();
+        Optional<Point> next = Optional.empty();
+        if (lost.events().isPresent()) {
+            next =
+                    lost.firstRevision()
+                            .map(revision -> new Point(lineage, revision, Optional.empty()));
         }
-
-        static Reachable of(Inputs inputs, Estimate estimate, Agreement cluster) {
-            var point = inputs.plan().point();
-            var chain = point.chain();
-            var manifest = chain.base().manifest();
-            var lineage = point.lineage();
-            var notAfter = point.time().map(RevisionTime::notAfter);
-            var time =
-                    manifest.revision() == point.revision()
-                            ? notAfter.or(() -> Optional.of(manifest.takenAt()))
-                            : notAfter;
-            var lost = Lost.of(point, cluster);
-            Optional<Point> next = Optional.empty();
-            if (lost.events().isPresent()) {
-                next =
-                        lost.firstRevision()
-                                .map(revision -> new Point(lineage, revision, Optional.empty()));
-            }
-            return new Reachable(
-                    true,
-                    new Target(
-                            point.target().kind(),
-                            point.target().requested(),
-                            Optional.of(point.revision()),
-                            time,
-                            point.time().map(RevisionTime::notBefore),
-                            notAfter),
-                    lineage,
-                    new Base(
-                            manifest.id().toString(),
-                            manifest.revision(),
-                            chain.base().level().text()),
-                    Segments.of(chain),
-                    chain.storedBytes(),
-                    estimate.phases().total(),
-                    estimate,
-                    inputs.contents(),
-                    lost,
-                    point.explanation(),
-                    inputs.request().caveats(inputs),
-                    inputs.source()
-                            .flatMap(before ->
-                                    inputs.spec().map(after -> SpecDiff.between(before, after)))
-                            .orElse(List.of()),
-                    new Nearest(Optional.of(new Point(lineage, point.revision(), time)), next),
-                    inputs);
-        }
-    }
-
-    /// The inputs from which a preview was computed. They are not part of the output.
-    ///
-    /// @param members the size of the new cluster; 0 for a file
-    /// @param source the spec of the source cluster, if it is known
-    record Inputs(
-            RestoreRequest request,
-            RestorePlan plan,
-            int members,
-            Optional<ClusterSpec> source,
-            Optional<ManagedSpec> spec,
-            Optional<RestoreContents> contents,
-            Optional<InspectionSkipped> inspectionSkipped) {}
-
-    /// A target that cannot be restored.
-    record Unreachable(
-            boolean restorable,
-            Target target,
-            StableCode code,
-            ErrorCode reason,
-            String problem,
-            Nearest nearest,
-            @JsonIgnore OperatorException error)
-            implements RestorePreview {
-        static Unreachable of(RestoreTarget target, Resolution.Unreachable cause) {
-            return new Unreachable(
-                    false,
-                    new Target(
-                            target.kind(),
-                            target.requested(),
-                            Optional.empty(),
-                            Optional.empty(),
-                            Optional.empty(),
-                            Optional.empty()),
-                    cause.exception().code().stable(),
-                    cause.exception().code(),
-                    cause.exception().problem(),
-                    new Nearest(cause.before().map(Point::of), cause.after().map(Point::of)),
-                    cause.exception());
-        }
+        return new RestorePreview(
+                true,
+                new Target(
+                        point.target().kind(),
+                        point.target().requested(),
+                        Optional.of(point.revision()),
+                        time,
+                        point.time().map(RevisionTime::notBefore),
+                        notAfter),
+                lineage,
+                new Base(
+                        manifest.id().toString(), manifest.revision(), chain.base().level().text()),
+                Segments.of(chain),
+                chain.storedBytes(),
+                estimate.phases().total(),
+                estimate,
+                plan.contents(),
+                lost,
+                point.explanation(),
+                plan.request().caveats(plan),
+                plan.source()
+                        .flatMap(
+                                before -> plan.spec().map(after -> SpecDiff.between(before, after)))
+                        .orElse(List.of()),
+                new Nearest(Optional.of(new Point(lineage, point.revision(), time)), next));
     }
 
     /// The requested target, its revision, and the interval in which that was committed.
-    record Target(
+    public record Target(
             String kind,
             String requested,
             Optional<Long> revision,
@@ -173,10 +94,10 @@ public sealed interface RestorePreview {
             Optional<Instant> notAfter) {}
 
     /// The backup that the restore starts from.
-    record Base(String id, long revision, String level) {}
+    public record Base(String id, long revision, String level) {}
 
     /// The archive segments that are replayed.
-    record Segments(
+    public record Segments(
             int count, Optional<Long> firstRevision, Optional<Long> lastRevision, long bytes) {
         static Segments of(RestoreChain chain) {
             var segments = chain.segments();
@@ -191,7 +112,7 @@ public sealed interface RestorePreview {
     }
 
     /// The expected duration; `firstGuess` if no similar restore has been measured.
-    record Estimate(@JsonUnwrapped PhaseTimes phases, boolean firstGuess) {}
+    public record Estimate(@JsonUnwrapped PhaseTimes phases, boolean firstGuess) {}
 
     /// The changes that are not restored; see [RestorePoint.DataLoss].
     ///
@@ -200,7 +121,7 @@ public sealed interface RestorePreview {
     ///   backups. Without that, an empty range does not mean that nothing is lost.
     /// @param clusterDiffers whether the running cluster has another history
     /// @param usersAndRoles how they may differ from those of the target
-    record Lost(
+    public record Lost(
             Optional<Long> firstRevision,
             Optional<Long> lastRevision,
             Optional<Long> events,
@@ -272,10 +193,10 @@ public sealed interface RestorePreview {
     }
 
     /// The restorable points on both sides of the target.
-    record Nearest(Optional<Point> before, Optional<Point> after) {}
+    public record Nearest(Optional<Point> before, Optional<Point> after) {}
 
     /// A restorable point.
-    record Point(LineageId lineage, long revision, Optional<Instant> time) {
+    public record Point(LineageId lineage, long revision, Optional<Instant> time) {
         static Point of(NearestPoint point) {
             return new Point(point.lineage(), point.revision(), point.at());
         }

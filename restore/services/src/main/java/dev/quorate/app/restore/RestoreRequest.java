@@ -62,22 +62,23 @@ public record RestoreRequest(
         return noBump ? RevisionBump.disabled() : RevisionBump.beyond(highestRevision);
     }
 
-    List<PlanNote> caveats(RestorePreview.Inputs inputs) {
-        var caveats = new ArrayList<>(inputs.plan().notes(mayHaveLeases(inputs)));
+    List<PlanNote> caveats(RestoreService.Plan plan) {
+        var caveats = new ArrayList<>(plan.restore().notes(mayHaveLeases(plan)));
         if (destination instanceof NewCluster cluster) {
             caveats.addAll(
-                    PlanNote.ofAll(inputs.plan().clusterWarnings(cluster.caDirectory().isEmpty())));
+                    PlanNote.ofAll(
+                            plan.restore().clusterWarnings(cluster.caDirectory().isEmpty())));
             List<String> recipients =
-                    inputs.spec().map(spec -> spec.backup().recipients()).orElse(List.of());
+                    plan.spec().map(spec -> spec.backup().recipients()).orElse(List.of());
             if (!recipients.isEmpty()) {
                 // The plan lists every difference from a known source.
                 caveats.add(
                         new PlanNote(
                                 "The new cluster's backups are encrypted for %s."
                                         .formatted(String.join(", ", recipients)),
-                                inputs.source().isPresent()));
+                                plan.source().isPresent()));
             }
-            if (inputs.source().isEmpty() && !(target instanceof RestoreTarget.File)) {
+            if (plan.source().isEmpty() && !(target instanceof RestoreTarget.File)) {
                 caveats.add(
                         PlanNote.of(
                                 "The source's settings are not inherited: the store has no trusted"
@@ -89,11 +90,11 @@ public record RestoreRequest(
 
     /// Judges by the snapshot unless the data was inspected. The result of a restore names every
     /// lease whose TTL is unknown.
-    private static boolean mayHaveLeases(RestorePreview.Inputs inputs) {
-        if (inputs.contents().isPresent()) {
-            return inputs.contents().get().leases() > 0;
+    private static boolean mayHaveLeases(RestoreService.Plan plan) {
+        if (plan.contents().isPresent()) {
+            return plan.contents().get().leases() > 0;
         }
-        Manifest base = inputs.plan().base();
+        Manifest base = plan.restore().base();
         return !base.keyspace().keysWithoutLease().equals(Optional.of(base.keys()));
     }
 

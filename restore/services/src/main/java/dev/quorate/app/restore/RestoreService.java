@@ -88,48 +88,96 @@ public final class RestoreService {
         this.serverChecks = serverChecks;
     }
 
-    /// A restore that has passed its checks and is ready to be applied.
+    /// A plan, or the reason why its target is unreachable.
+    public sealed interface Outcome permits Plan, UnreachableTarget {}
+
+    /// What a restore will do.
     ///
+    /// @param source the spec of the source cluster, if it is known
+    /// @param spec the spec of a new cluster
+    /// @param members the size of the restored cluster; 0 for a file
+    /// @param running whether the running cluster has the data of the restore point
+    /// @param contents empty if the backup was not inspected
     /// @param resumed whether an interrupted restore has already run steps with this spec
-    public record Plan(RestorePreview.Reachable preview, RestoreFacts sources, boolean resumed) {
-        public RestorePlan restore() {
-            return preview.inputs().plan();
+    public record Plan(
+            RestoreRequest request,
+            RestoreFacts sources,
+            RestorePlan restore,
+            Optional<ClusterSpec> source,
+            Optional<ManagedSpec> spec,
+            int members,
+            Agreement running,
+            RestorePreview.Estimate estimate,
+            Optional<RestoreContents> contents,
+            Optional<InspectionSkipped> inspectionSkipped,
+            boolean resumed)
+            implements Outcome {
+        public RestorePoint point() {
+            return restore.point();
+        }
+
+        public RestorePreview.Lost lost() {
+            return RestorePreview.Lost.of(point(), running);
+        }
+
+        public RestorePreview preview() {
+            return RestorePreview.of(this, estimate);
+        }
+
+        /// Returns a copy whose estimate begins with the time that planning has taken.
+        public Plan plannedIn(Duration planning) {
+            return new Plan(
+                    request,
+                    sources,
+                    restore,
+                    source,
+                    spec,
+                    members,
+                    running,
+                    new RestorePreview.Estimate(
+                            estimate.phases().withPlan(planning), estimate.firstGuess()),
+                    contents,
+                    inspectionSkipped,
+                    resumed);
+        }
+
+        Plan inspected(Optional<RestoreContents> found, Optional<InspectionSkipped> skipped) {
+            return new Plan(
+                    request, sources, restore, source, spec, members, running, estimate, found,
+                    skipped, resumed);
         }
 
         /// Returns the weakening if this data is encrypted, and its new cluster's backups are not.
         ///
         /// @param recipients those of the new cluster's backups
         public List<SpecDiff.Change> exposureTo(List<String> recipients) {
-            return new SourceEncryption(preview.inputs().plan().base(), preview.inputs().source())
-                    .exposureTo(recipients);
+            return new SourceEncryption(restore.base(), source).exposureTo(recipients);
         }
 
         /// Says how the restored users and roles may differ from the target's.
         ///
         /// @param used differs from the planned chain after a fallback
         public RestoredUsers users(RestoreChain used) throws IOException {
-            RestorePoint point = restore().point();
-            if (!used.base().equals(point.chain().base())) {
-                point = sources.resolver().withChain(point, used);
+            if (used.base().equals(point().chain().base())) {
+                return point().users();
             }
-            return point.users();
+            return sources.resolver().withChain(point(), used).users();
         }
 
         PhaseTimes times(PhaseClock run) {
-            return PhaseTimes.of(preview.estimate().phases().plan(), run.phases(), Duration.ZERO);
+            return PhaseTimes.of(estimate.phases().plan(), run.phases(), Duration.ZERO);
         }
     }
 
     /// Describes a restore without changing anything, or reports why the target is unreachable.
     ///
     /// @param inspect whether to download and summarize the contents regardless of their size
-    public RestorePreview preview(
-            RestoreRequest request, boolean inspect, ProgressListener progress)
+    public Outcome preview(RestoreRequest request, boolean inspect, ProgressListener progress)
             throws IOException, InterruptedException {
         var sources = RestoreFacts.of(scope, request.target(), clock, progress);
         var resolution = sources.resolve(request.target());
         if (resolution instanceof Resolution.Unreachable unreachable) {
-            return RestorePreview.Unreachable.of(request.target(), unreachable);
+            return UnreachableTarget.of(request.target(), unreachable);
         }
         var point = resolution.orThrow();
         var planner = new RestorePlanner(clusters, request);
@@ -146,7 +194,7 @@ public final class RestoreService {
                         chain.storedBytes(),
                         inspect);
         if (skipped.isPresent()) {
-            return describe(request, sources, plan, new Details(spec, Optional.empty(), skipped));
+            return finish(request, sources, plan, spec, false).inspected(Optional.empty(), skipped);
         }
         // The restore itself does not download the backup to summarize it.
         Duration planning = commandTime.elapsed();
@@ -156,25 +204,22 @@ public final class RestoreService {
             var fetched =
                     new RestorePlan(
                             sources.resolver().withChain(point, inputs.chain()), plan.options());
-            return describe(
-                            request,
-                            sources,
-                            fetched,
-                            new Details(spec, Optional.of(contents), skipped))
+            return finish(request, sources, fetched, spec, false)
+                    .inspected(Optional.of(contents), skipped)
                     .plannedIn(planning);
         }
     }
 
     /// Like [#preview], but has no destination and never downloads a snapshot to summarize it.
-    public RestorePreview outline(RestoreTarget target) throws IOException, InterruptedException {
+    public Outcome outline(RestoreTarget target) throws IOException, InterruptedException {
         var request = new RestoreRequest(target, new Undecided(), Optional.empty(), false, false);
         var sources = RestoreFacts.of(scope, request.target(), clock, ProgressListener.NONE);
         var resolution = sources.resolve(target);
         if (resolution instanceof Resolution.Unreachable unreachable) {
-            return RestorePreview.Unreachable.of(target, unreachable);
+            return UnreachableTarget.of(target, unreachable);
         }
         var plan = new RestorePlanner(clusters, request).plan(sources, resolution.orThrow());
-        return describe(request, sources, plan, Details.NONE, Agreement.NOT_COMPARABLE);
+        return finish(request, sources, plan, Optional.empty(), false, Agreement.NOT_COMPARABLE);
     }
 
     /// Returns the name of the cluster whose backups are restored.
@@ -288,7 +333,7 @@ public final class RestoreService {
             throws IOException, InterruptedException {
         var plan = new RestorePlanner(clusters, request).plan(sources);
         sources.requireDecryptable(plan.point().chain());
-        return new Plan(describe(request, sources, plan, Details.NONE), sources, false);
+        return finish(request, sources, plan, Optional.empty(), false);
     }
 
     private Plan planFile(RestoreRequest request, RestoreFacts sources, Path file)
@@ -312,26 +357,14 @@ public final class RestoreService {
         }
         // The run first removes the files that a killed run has left there.
         if (!Files.exists(stagingDirectory(file))) {
-            RestorePlan restore = plan.preview().inputs().plan();
             SnapshotRebuilder.requireSpace(
-                    restore, sources.scratch().directory(), file.resolveSibling(""));
+                    plan.restore(), sources.scratch().directory(), file.resolveSibling(""));
         }
         return plan;
     }
 
     private static Path stagingDirectory(Path file) {
         return file.resolveSibling("." + file.getFileName() + ".restoring");
-    }
-
-    /// The parts of a preview that only some commands have.
-    ///
-    /// @param spec the spec of a new cluster
-    private record Details(
-            Optional<ManagedSpec> spec,
-            Optional<RestoreContents> contents,
-            Optional<InspectionSkipped> skipped) {
-        static final Details NONE =
-                new Details(Optional.empty(), Optional.empty(), Optional.empty());
     }
 
     private Plan planCluster(
@@ -360,28 +393,33 @@ public final class RestoreService {
         serverChecks
                 .apply(new Servers(spec, cluster.specFile().orElse(null)))
                 .requireForNewCluster(spec, progress);
-        var preview =
-                describe(
-                        request,
-                        sources,
-                        RestorePlanner.forSpec(spec, plan),
-                        new Details(Optional.of(spec), Optional.empty(), Optional.empty()));
-        return new Plan(preview, sources, begun.isPresent());
+        return finish(
+                request,
+                sources,
+                RestorePlanner.forSpec(spec, plan),
+                Optional.of(spec),
+                begun.isPresent());
     }
 
-    private RestorePreview.Reachable describe(
-            RestoreRequest request, RestoreFacts sources, RestorePlan plan, Details details)
-            throws IOException, InterruptedException {
-        Agreement running = sources.compareWithCluster(plan.point());
-        return describe(request, sources, plan, details, running).plannedIn(commandTime.elapsed());
-    }
-
-    /// @param running whether the running cluster has the data of the restore point
-    private RestorePreview.Reachable describe(
+    private Plan finish(
             RestoreRequest request,
             RestoreFacts sources,
             RestorePlan plan,
-            Details details,
+            Optional<ManagedSpec> spec,
+            boolean resumed)
+            throws IOException, InterruptedException {
+        Agreement running = sources.compareWithCluster(plan.point());
+        return finish(request, sources, plan, spec, resumed, running)
+                .plannedIn(commandTime.elapsed());
+    }
+
+    /// @param running whether the running cluster has the data of the restore point
+    private Plan finish(
+            RestoreRequest request,
+            RestoreFacts sources,
+            RestorePlan plan,
+            Optional<ManagedSpec> spec,
+            boolean resumed,
             Agreement running)
             throws IOException {
         var source = sources.spec();
@@ -394,7 +432,7 @@ public final class RestoreService {
         } else if (request.destination() instanceof Undecided) {
             members = source.flatMap(ClusterSpec::desiredMembers).orElse(0);
         } else {
-            members = details.spec().map(ManagedSpec::members).orElse(0);
+            members = spec.map(ManagedSpec::members).orElse(0);
         }
         RestoreRates rates = RestoreRates.read(scope.managerState().root());
         RestoreChain chain = plan.point().chain();
@@ -416,16 +454,18 @@ public final class RestoreService {
                 new RestorePreview.Estimate(
                         PhaseTimes.of(Duration.ZERO, estimate.phases(), backups),
                         estimate.firstGuess());
-        var inputs =
-                new RestorePreview.Inputs(
-                        request,
-                        plan,
-                        members,
-                        source,
-                        details.spec(),
-                        details.contents(),
-                        details.skipped());
-        return RestorePreview.Reachable.of(inputs, expected, running);
+        return new Plan(
+                request,
+                sources,
+                plan,
+                source,
+                spec,
+                members,
+                running,
+                expected,
+                Optional.empty(),
+                Optional.empty(),
+                resumed);
     }
 
     /// Runs the restore.
@@ -435,7 +475,7 @@ public final class RestoreService {
     public RestoreResult apply(
             Plan plan, String command, Duration timeout, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
-        return switch (plan.preview().inputs().request().destination()) {
+        return switch (plan.request().destination()) {
             case Undecided _, RestoreRequest.InPlace _ ->
                     throw new IllegalArgumentException("a restore needs a new cluster or a file");
             case ToFile(var file) -> restoreFile(plan, file, progress);
@@ -447,7 +487,7 @@ public final class RestoreService {
     /// Returns what a new cluster weakens. Under its predecessor's name, it continues that
     /// repository and prunes its backups. Under another name, only the encryption counts.
     public List<SpecDiff.Change> weakenings(Plan planned) throws IOException {
-        Optional<ManagedSpec> spec = planned.preview().inputs().spec();
+        Optional<ManagedSpec> spec = planned.spec();
         Optional<VerifyingKey> key = scope.trustedKey();
         if (spec.isEmpty() || key.isEmpty()) {
             return List.of();
@@ -457,9 +497,7 @@ public final class RestoreService {
         }
 
         var found = new ArrayList<SpecDiff.Change>();
-        planned.preview()
-                .inputs()
-                .source()
+        planned.source()
                 .ifPresent(source -> found.addAll(SpecDiff.weakenedPolicies(source, spec.get())));
         found.addAll(scope.repository().claims(key.get(), "").settings().weakenings(spec.get()));
         return SpecDiff.oncePerField(found);
@@ -473,7 +511,7 @@ public final class RestoreService {
             Caller caller,
             ProgressListener progress)
             throws IOException, InterruptedException {
-        var plan = planned.preview().inputs().plan();
+        var plan = planned.restore();
         var time = new PhaseClock(clock);
         var binaries = installer.binaries(plan.options().version(), progress);
         try (var cluster = prepare(planned, destination, caller, progress);
@@ -491,11 +529,7 @@ public final class RestoreService {
                                     transfer);
             transfer.close();
             if (!planned.resumed()) {
-                recordRates(
-                        scope,
-                        report.snapshot().chain(),
-                        planned.preview().inputs().members(),
-                        report.phases());
+                recordRates(scope, report.snapshot().chain(), planned.members(), report.phases());
             }
             ClusterStore.noteLocation(clusters.managerState(), cluster, progress);
             if (!cluster.spec().backup().storesWithoutEncryptionChoice().isEmpty()) {
@@ -514,9 +548,9 @@ public final class RestoreService {
     private ManagedCluster prepare(
             Plan planned, NewCluster destination, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
-        var plan = planned.preview().inputs().plan();
+        var plan = planned.restore();
         try (var _ = clusters.managerState().lockPorts()) {
-            var spec = planned.preview().inputs().spec().orElseThrow();
+            var spec = planned.spec().orElseThrow();
             if (!planned.resumed() && destination.specFile().isEmpty()) {
                 spec =
                         spec.withHosts(
@@ -548,7 +582,7 @@ public final class RestoreService {
     private RestoreResult restoreFile(Plan planned, Path file, ProgressListener progress)
             throws IOException, InterruptedException {
 
-        var plan = planned.preview().inputs().plan();
+        var plan = planned.restore();
         var sources = planned.sources();
         var time = new PhaseClock(clock);
         var staging = ScratchDirectory.at(stagingDirectory(file));
