@@ -26,7 +26,10 @@ public record RestorePlan(RestorePoint point, RebuildOptions options) {
     /// the cluster is down, so it takes the backup's version if the members cannot read the backup.
     public RestorePlan inPlaceOf(EtcdVersion running) {
         EtcdVersion backup = backupVersion(point);
-        EtcdVersion version = running.canStartOnDataFrom(backup) ? running : backup.runnable();
+        return forVersion(running.canStartOnDataFrom(backup) ? running : backup.runnable());
+    }
+
+    public RestorePlan forVersion(EtcdVersion version) {
         return new RestorePlan(
                 point, new RebuildOptions(options.bump(), options.historyKept(), version));
     }

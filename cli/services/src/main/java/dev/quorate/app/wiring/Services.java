@@ -415,7 +415,13 @@ public final class Services {
 
     public DrillService drills(BackupScope scope) {
         return new DrillService(
-                clusterBinaries(), machine(), freePorts(), clock(), scope, ports.installer());
+                clusterBinaries(),
+                machine(),
+                freePorts(),
+                clock(),
+                scope,
+                ports.installer(),
+                restores(scope));
     }
 
     public EtcdReleaseService releases() {

@@ -9,6 +9,7 @@ import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.restore.RestoreFacts;
 import dev.quorate.app.restore.RestoreService;
+import dev.quorate.app.restore.RestoreService.Plan;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.DrillRecords;
 import dev.quorate.backup.catalog.Manifest;
@@ -25,14 +26,10 @@ import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.spec.local.PortChooser;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.drill.DrillRunner;
 import dev.quorate.restore.drill.ObjectCheck;
-import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.rebuild.RebuildOptions;
 import dev.quorate.restore.rebuild.RestoreRepository;
-import dev.quorate.restore.rebuild.RevisionBump;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -48,6 +45,7 @@ public final class DrillService {
     private final InstantSource clock;
     private final BackupScope scope;
     private final EtcdInstaller installer;
+    private final RestoreService restores;
 
     public DrillService(
             ClusterBinaries binaries,
@@ -55,34 +53,24 @@ public final class DrillService {
             PortChooser ports,
             InstantSource clock,
             BackupScope scope,
-            EtcdInstaller installer) {
+            EtcdInstaller installer,
+            RestoreService restores) {
         this.binaries = binaries;
         this.machine = machine;
         this.ports = ports;
         this.clock = clock;
         this.scope = scope;
         this.installer = installer;
-    }
-
-    /// A planned drill.
-    public record Plan(RestorePlan restore, RestoreRepository source) {
-        public EtcdVersion version() {
-            return restore.options().version();
-        }
+        this.restores = restores;
     }
 
     /// Plans a drill. The cluster need not be in the state directory.
     public Plan plan(RestoreTarget target, ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources = RestoreFacts.of(scope, target, clock, progress);
-        RestorePoint point = sources.pointForDrill(target, progress);
-        var options =
-                new RebuildOptions(
-                        RevisionBump.beyond(sources.highestRevision()),
-                        false,
-                        version(RestorePlan.backupVersion(point).runnable()));
-        // A drill must report corruption, not work around it.
-        return new Plan(new RestorePlan(point, options), sources.source(target).withoutFallback());
+        Plan plan = restores.planDrill(target, progress);
+        RestoreFacts.report(plan.point(), progress);
+        plan.point().users().loss().ifPresent(progress::warning);
+        return plan.with(plan.restore().forVersion(version(plan.restore().version())));
     }
 
     /// Returns the version that drills a backup. The image may be unable to download a release, and
@@ -131,18 +119,19 @@ public final class DrillService {
     public EtcdBinaries binaries(Plan plan, ClusterReconciler.Binaries source)
             throws IOException, InterruptedException {
         if (scope.cluster().isPresent()) {
-            return binaries.from(scope.cluster().get(), plan.version(), source);
+            return binaries.from(scope.cluster().get(), plan.restore().version(), source);
         }
-        var installed = EtcdReleases.on(machine).findMinor(plan.version());
-        return installed.isPresent() ? installed.get() : source.of(plan.version());
+        var installed = EtcdReleases.on(machine).findMinor(plan.restore().version());
+        return installed.isPresent() ? installed.get() : source.of(plan.restore().version());
     }
 
     public DrillRecord run(
             Plan plan, DrillRunner.Settings settings, DrillRunner.Listeners listeners)
             throws IOException, InterruptedException {
         var objects = new ObjectCheck(scope.savedFiles(), scope.identities());
-        return new DrillRunner(
-                        scope.managerState(), plan.source(), plan.restore(), settings, objects)
+        // A drill must report corruption, not work around it.
+        RestoreRepository source = plan.sources().source(plan.point().target()).withoutFallback();
+        return new DrillRunner(scope.managerState(), source, plan.restore(), settings, objects)
                 .run(listeners);
     }
 
@@ -165,7 +154,7 @@ public final class DrillService {
                     .record(verification.get(), scope.cluster().orElseThrow().pki().signer());
         }
         if (drill.passed()) {
-            RestoreService.recordRates(scope, chain, drill.members(), drill.phases());
+            plan.estimator().learn(chain, drill.members(), drill.phases());
         }
     }
 

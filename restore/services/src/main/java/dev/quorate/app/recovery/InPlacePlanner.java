@@ -396,7 +396,7 @@ public final class InPlacePlanner implements Closeable {
                         layout.steps(),
                         allNotes,
                         named.map(RestoreService.Plan::preview),
-                        Optional.of(timed.estimate())));
+                        Optional.of(timed.preview().estimate())));
     }
 
     private ReplacementWork work(Request request, SelectedData data, InPlaceDriver.Layout layout)

@@ -42,10 +42,6 @@ public record PhaseTimes(
                 phases.total().plus(plan).plus(backup));
     }
 
-    PhaseTimes withPlan(Duration planning) {
-        return of(planning, new Phases(fetch, rebuild, install, start, verify), backup);
-    }
-
     PhaseTimes withBackup(Duration backingUp) {
         return of(plan, new Phases(fetch, rebuild, install, start, verify), backingUp);
     }

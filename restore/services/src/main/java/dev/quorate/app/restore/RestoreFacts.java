@@ -29,7 +29,6 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.kubernetes.ObjectDeletionSearch;
@@ -249,7 +248,7 @@ public final class RestoreFacts implements SnapshotHistorySearch {
     }
 
     /// Returns the highest known revision that clients may have seen.
-    public long highestRevision() throws IOException {
+    long highestRevision() throws IOException {
         return Math.max(
                 highestStoredOrLive(),
                 RelatedClusters.of(scope.managerState(), scope.name()).highestRevision());
@@ -278,29 +277,19 @@ public final class RestoreFacts implements SnapshotHistorySearch {
         return Math.max(highestStored, live.map(LiveRevision::revision).orElse(0L));
     }
 
-    Optional<ClusterSpec> spec() throws IOException {
-        return scope.spec();
-    }
-
     /// Resolves a target for a restore of the whole cluster, whose plan shows what is known about
     /// it.
     Resolution resolve(RestoreTarget target) throws IOException, InterruptedException {
         return resolver().requireUsers(resolve(target, ObjectDecoder.DEFAULT));
     }
 
-    /// Resolves a target as a restore does, and reports what its plan would show.
-    public RestorePoint pointForDrill(RestoreTarget target, ProgressListener progress)
-            throws IOException, InterruptedException {
-        RestorePoint point = reported(resolve(target), progress);
-        point.users().loss().ifPresent(progress::warning);
-        return point;
-    }
-
-    /// Like [#pointForDrill], for a reader of keys, to whom users and roles do not matter.
+    /// Resolves a target for a reader of keys, to whom users and roles do not matter, and reports
+    /// what a plan would show.
     RestorePoint pointForKeys(
             RestoreTarget target, ObjectDecoder decoder, ProgressListener progress)
             throws IOException, InterruptedException {
-        RestorePoint point = reported(resolve(target, decoder), progress);
+        RestorePoint point = resolve(target, decoder).orThrow();
+        report(point, progress);
         if (target.latest() && point.lost().live() && point.lost().last() > point.revision()) {
             progress.note(
                     "The running cluster is at revision %d. The backups end at revision %d."
@@ -309,11 +298,10 @@ public final class RestoreFacts implements SnapshotHistorySearch {
         return point;
     }
 
-    private static RestorePoint reported(Resolution resolution, ProgressListener progress) {
-        RestorePoint point = resolution.orThrow();
+    /// Reports what a plan would show, for a command that prints none.
+    public static void report(RestorePoint point, ProgressListener progress) {
         point.explanation().forEach(progress::note);
         point.warnings().forEach(progress::warning);
-        return point;
     }
 
     /// The deletion of a Kubernetes object begins before its key is removed.

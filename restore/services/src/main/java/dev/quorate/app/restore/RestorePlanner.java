@@ -18,31 +18,27 @@ import java.io.IOException;
 import java.util.Optional;
 
 /// Turns a request into a plan, and resumes interrupted restores.
-record RestorePlanner(Clusters clusters, RestoreRequest request) {
+record RestorePlanner(RestoreRequest request, RestoreFacts sources) {
     /// An interrupted restore and the spec that it started with.
     ///
     /// @param begun whether a step has run; until then, the spec may still be replaced
-    record Unfinished(ManagedSpec spec, boolean begun, Optional<RestoreCheckpoint> checkpoint) {}
-
-    Optional<Unfinished> unfinished(String name) throws IOException {
-        var state = clusters.managerState().cluster(name);
-        if (state.isEmpty() || state.get().record().state() != State.BOOTSTRAPPING) {
-            return Optional.empty();
-        }
-        try (var cluster = clusters.openManaged(name)) {
-            return Optional.of(
-                    new Unfinished(
-                            cluster.spec(),
-                            cluster.state().journal().hasSteps(),
-                            RestoreCheckpoint.read(cluster.state())));
+    record Unfinished(ManagedSpec spec, boolean begun, Optional<RestoreCheckpoint> checkpoint) {
+        static Optional<Unfinished> read(Clusters clusters, String name) throws IOException {
+            var state = clusters.managerState().cluster(name);
+            if (state.isEmpty() || state.get().record().state() != State.BOOTSTRAPPING) {
+                return Optional.empty();
+            }
+            try (var cluster = clusters.openManaged(name)) {
+                return Optional.of(
+                        new Unfinished(
+                                cluster.spec(),
+                                cluster.state().journal().hasSteps(),
+                                RestoreCheckpoint.read(cluster.state())));
+            }
         }
     }
 
-    RestorePlan plan(RestoreFacts sources) throws IOException, InterruptedException {
-        return plan(sources, sources.resolve(request.target()).orThrow());
-    }
-
-    RestorePlan plan(RestoreFacts sources, RestorePoint point) throws IOException {
+    RestorePlan plan(RestorePoint point) throws IOException {
         // A request in place has the recorded revision from before the replacement raised it.
         boolean inPlace = request.destination() instanceof RestoreRequest.InPlace;
         var bump =
@@ -58,22 +54,25 @@ record RestorePlanner(Clusters clusters, RestoreRequest request) {
     }
 
     /// Plans from the checkpoint of an interrupted restore, which stays valid even if the archive
-    /// has grown.
-    RestorePlan resume(RestoreFacts sources, String source, Unfinished unfinished)
+    /// has grown. Returns empty if the target must be resolved again.
+    Optional<RestorePlan> resume(String source, Unfinished unfinished)
             throws IOException, InterruptedException {
         if (unfinished.checkpoint().isEmpty()) {
-            return plan(sources);
+            return Optional.empty();
         }
         var checkpoint = unfinished.checkpoint().get();
         RestoreTarget target = checkpoint.original(request.target());
         boolean sameRequest = checkpoint.hasSource(source) && checkpoint.hasTarget(target);
         if (!checkpoint.isFinal()) {
             return sameRequest
-                    ? plan(
-                            sources,
-                            sources.resolver()
-                                    .resume(target, checkpoint.lineage(), checkpoint.revision()))
-                    : plan(sources);
+                    ? Optional.of(
+                            plan(
+                                    sources.resolver()
+                                            .resume(
+                                                    target,
+                                                    checkpoint.lineage(),
+                                                    checkpoint.revision())))
+                    : Optional.empty();
         }
         var spec = unfinished.spec();
         if (!sameRequest) {
@@ -87,16 +86,10 @@ record RestorePlanner(Clusters clusters, RestoreRequest request) {
                     Remedy.check("rerun the unfinished command, or discard the cluster:")
                             .then(Subcommand.CLUSTER_DESTROY.on(spec.name())));
         }
-        return new RestorePlan(
-                sources.resolver().resume(target, checkpoint.base(), checkpoint.revision()),
-                new RebuildOptions(checkpoint.bump(), checkpoint.historyKept(), spec.version()));
-    }
-
-    /// Returns the plan for the etcd version in the spec.
-    static RestorePlan forSpec(ManagedSpec spec, RestorePlan plan) {
-        var options = plan.options();
-        return new RestorePlan(
-                plan.point(),
-                new RebuildOptions(options.bump(), options.historyKept(), spec.version()));
+        return Optional.of(
+                new RestorePlan(
+                        sources.resolver().resume(target, checkpoint.base(), checkpoint.revision()),
+                        new RebuildOptions(
+                                checkpoint.bump(), checkpoint.historyKept(), spec.version())));
     }
 }

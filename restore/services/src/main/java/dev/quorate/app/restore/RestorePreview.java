@@ -40,7 +40,8 @@ public record RestorePreview(
         @JsonProperty("notes") List<PlanNote> caveats,
         List<SpecDiff.Change> differences,
         Nearest nearest) {
-    static RestorePreview of(RestoreService.Plan plan, Estimate estimate) {
+    static RestorePreview of(RestoreService.Plan plan) {
+        Estimate estimate = plan.estimator().estimate(plan);
         var point = plan.point();
         var chain = point.chain();
         var manifest = chain.base().manifest();

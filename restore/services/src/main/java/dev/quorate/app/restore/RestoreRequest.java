@@ -23,6 +23,11 @@ public record RestoreRequest(
         Optional<EtcdVersion> version,
         boolean noBump,
         boolean keepHistory) {
+    /// Returns a request without a destination or options.
+    static RestoreRequest of(RestoreTarget target) {
+        return new RestoreRequest(target, new Undecided(), Optional.empty(), false, false);
+    }
+
     /// The destination of a restore.
     public sealed interface Destination {}
 

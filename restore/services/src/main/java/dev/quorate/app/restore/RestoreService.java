@@ -18,7 +18,6 @@ import dev.quorate.app.restore.RestorePlanner.Unfinished;
 import dev.quorate.app.restore.RestoreRequest.NewCluster;
 import dev.quorate.app.restore.RestoreRequest.ToFile;
 import dev.quorate.app.restore.RestoreRequest.Undecided;
-import dev.quorate.backup.catalog.DrillRecord.Phases;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.repository.EncryptionGate;
 import dev.quorate.backup.snapshot.rebuild.Trailer;
@@ -36,7 +35,6 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.PhaseClock;
 import dev.quorate.restore.PhaseClock.Part;
 import dev.quorate.restore.RestorePlan;
-import dev.quorate.restore.RestoreRates;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.plan.Resolution;
@@ -89,25 +87,32 @@ public final class RestoreService {
     }
 
     /// A plan, or the reason why its target is unreachable.
-    public sealed interface Outcome permits Plan, UnreachableTarget {}
+    public sealed interface Outcome permits Plan, UnreachableTarget {
+        default Plan orThrow() {
+            return switch (this) {
+                case Plan plan -> plan;
+                case UnreachableTarget unreachable -> throw unreachable.error();
+            };
+        }
+    }
 
-    /// What a restore will do.
+    /// What a restore or a drill will do.
     ///
     /// @param source the spec of the source cluster, if it is known
     /// @param spec the spec of a new cluster
-    /// @param members the size of the restored cluster; 0 for a file
     /// @param running whether the running cluster has the data of the restore point
+    /// @param planning the time from the start of the command until the plan was complete
     /// @param contents empty if the backup was not inspected
     /// @param resumed whether an interrupted restore has already run steps with this spec
     public record Plan(
             RestoreRequest request,
             RestoreFacts sources,
+            RestoreEstimator estimator,
             RestorePlan restore,
             Optional<ClusterSpec> source,
             Optional<ManagedSpec> spec,
-            int members,
             Agreement running,
-            RestorePreview.Estimate estimate,
+            Duration planning,
             Optional<RestoreContents> contents,
             Optional<InspectionSkipped> inspectionSkipped,
             boolean resumed)
@@ -116,26 +121,49 @@ public final class RestoreService {
             return restore.point();
         }
 
+        /// Returns the size of the restored cluster, or 0 for a file. Without a destination, it is
+        /// that of the source.
+        public int members() {
+            return switch (request.destination()) {
+                case RestoreRequest.InPlace cluster -> cluster.members();
+                case Undecided _ -> source.flatMap(ClusterSpec::desiredMembers).orElse(0);
+                case NewCluster _, ToFile _ -> spec.map(ManagedSpec::members).orElse(0);
+            };
+        }
+
         public RestorePreview.Lost lost() {
             return RestorePreview.Lost.of(point(), running);
         }
 
         public RestorePreview preview() {
-            return RestorePreview.of(this, estimate);
+            return RestorePreview.of(this);
         }
 
-        /// Returns a copy whose estimate begins with the time that planning has taken.
-        public Plan plannedIn(Duration planning) {
+        public Plan plannedIn(Duration time) {
             return new Plan(
                     request,
                     sources,
+                    estimator,
                     restore,
                     source,
                     spec,
-                    members,
                     running,
-                    new RestorePreview.Estimate(
-                            estimate.phases().withPlan(planning), estimate.firstGuess()),
+                    time,
+                    contents,
+                    inspectionSkipped,
+                    resumed);
+        }
+
+        public Plan with(RestorePlan other) {
+            return new Plan(
+                    request,
+                    sources,
+                    estimator,
+                    other,
+                    source,
+                    spec,
+                    running,
+                    planning,
                     contents,
                     inspectionSkipped,
                     resumed);
@@ -143,7 +171,7 @@ public final class RestoreService {
 
         Plan inspected(Optional<RestoreContents> found, Optional<InspectionSkipped> skipped) {
             return new Plan(
-                    request, sources, restore, source, spec, members, running, estimate, found,
+                    request, sources, estimator, restore, source, spec, running, planning, found,
                     skipped, resumed);
         }
 
@@ -165,8 +193,81 @@ public final class RestoreService {
         }
 
         PhaseTimes times(PhaseClock run) {
-            return PhaseTimes.of(estimate.phases().plan(), run.phases(), Duration.ZERO);
+            return PhaseTimes.of(planning, run.phases(), Duration.ZERO);
         }
+    }
+
+    /// Resolves the target of a request. Every preview, restore and drill begins with this plan,
+    /// which has no specs yet.
+    private Outcome resolve(
+            RestoreRequest request, Optional<Unfinished> unfinished, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var sources =
+                request.destination() instanceof RestoreRequest.InPlace inPlace
+                                && inPlace.name().equals(scope.name())
+                        ? RestoreFacts.of(scope, request.target(), inPlace.view(), clock, progress)
+                        : RestoreFacts.of(scope, request.target(), clock, progress);
+        var planner = new RestorePlanner(request, sources);
+        Optional<RestorePlan> restore = Optional.empty();
+        if (unfinished.isPresent()) {
+            restore = planner.resume(scope.name(), unfinished.get());
+        }
+        if (restore.isEmpty()) {
+            Resolution resolution = sources.resolve(request.target());
+            if (resolution instanceof Resolution.Unreachable unreachable) {
+                return UnreachableTarget.of(request.target(), unreachable);
+            }
+            restore = Optional.of(planner.plan(resolution.orThrow()));
+        }
+        var estimator =
+                new RestoreEstimator(scope.managerState().root(), scope.address().toString());
+        return new Plan(
+                request,
+                sources,
+                estimator,
+                restore.get(),
+                Optional.empty(),
+                Optional.empty(),
+                Agreement.NOT_COMPARABLE,
+                Duration.ZERO,
+                Optional.empty(),
+                Optional.empty(),
+                false);
+    }
+
+    /// Adds the specs to a resolved plan.
+    ///
+    /// @param compare whether to compare with the running cluster, which may download its snapshot
+    private Plan complete(
+            Plan resolved, Optional<ManagedSpec> spec, boolean resumed, boolean compare)
+            throws IOException, InterruptedException {
+        RestorePlan restore =
+                resolved.restore()
+                        .forVersion(
+                                spec.map(ManagedSpec::version)
+                                        .orElse(resolved.restore().version()));
+        Agreement running =
+                compare
+                        ? resolved.sources().compareWithCluster(resolved.point())
+                        : Agreement.NOT_COMPARABLE;
+        return new Plan(
+                resolved.request(),
+                resolved.sources(),
+                resolved.estimator(),
+                restore,
+                scope.spec(),
+                spec,
+                running,
+                commandTime.elapsed(),
+                Optional.empty(),
+                Optional.empty(),
+                resumed);
+    }
+
+    /// Plans the restore that a drill takes.
+    public Plan planDrill(RestoreTarget target, ProgressListener progress)
+            throws IOException, InterruptedException {
+        return resolve(RestoreRequest.of(target), Optional.empty(), progress).orThrow();
     }
 
     /// Describes a restore without changing anything, or reports why the target is unreachable.
@@ -174,52 +275,45 @@ public final class RestoreService {
     /// @param inspect whether to download and summarize the contents regardless of their size
     public Outcome preview(RestoreRequest request, boolean inspect, ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources = RestoreFacts.of(scope, request.target(), clock, progress);
-        var resolution = sources.resolve(request.target());
-        if (resolution instanceof Resolution.Unreachable unreachable) {
-            return UnreachableTarget.of(request.target(), unreachable);
+        Outcome outcome = resolve(request, Optional.empty(), progress);
+        if (!(outcome instanceof Plan resolved)) {
+            return outcome;
         }
-        var point = resolution.orThrow();
-        var planner = new RestorePlanner(clusters, request);
-        var plan = planner.plan(sources, point);
         var spec = Optional.<ManagedSpec>empty();
         if (request.destination() instanceof NewCluster cluster) {
-            spec = Optional.of(spec(cluster, sources, plan, progress));
-            plan = RestorePlanner.forSpec(spec.get(), plan);
+            spec = Optional.of(spec(cluster, resolved.restore(), progress));
         }
-        var chain = point.chain();
+        // The restore itself does not download the backup to summarize it, so that time is not in
+        // the plan.
+        Plan plan = complete(resolved, spec, /* resumed= */ false, /* compare= */ true);
         var skipped =
                 InspectionSkipped.of(
-                        chain.base().manifest().encryption().isEmpty() || scope.identities().any(),
-                        chain.storedBytes(),
+                        plan.restore().base().encryption().isEmpty() || scope.identities().any(),
+                        plan.point().chain().storedBytes(),
                         inspect);
         if (skipped.isPresent()) {
-            return finish(request, sources, plan, spec, false).inspected(Optional.empty(), skipped);
+            return plan.inspected(Optional.empty(), skipped);
         }
-        // The restore itself does not download the backup to summarize it.
-        Duration planning = commandTime.elapsed();
         try (var transfer = progress.transfer();
-                var inputs = sources.fetch(point, transfer)) {
+                var inputs = plan.sources().fetch(plan.point(), transfer)) {
             var contents = RestoreContents.of(ContentSummary.of(inputs));
             var fetched =
                     new RestorePlan(
-                            sources.resolver().withChain(point, inputs.chain()), plan.options());
-            return finish(request, sources, fetched, spec, false)
-                    .inspected(Optional.of(contents), skipped)
-                    .plannedIn(planning);
+                            plan.sources().resolver().withChain(plan.point(), inputs.chain()),
+                            plan.restore().options());
+            return plan.with(fetched).inspected(Optional.of(contents), skipped);
         }
     }
 
-    /// Like [#preview], but has no destination and never downloads a snapshot to summarize it.
+    /// Like [#preview], but has no destination and never downloads a snapshot.
     public Outcome outline(RestoreTarget target) throws IOException, InterruptedException {
-        var request = new RestoreRequest(target, new Undecided(), Optional.empty(), false, false);
-        var sources = RestoreFacts.of(scope, request.target(), clock, ProgressListener.NONE);
-        var resolution = sources.resolve(target);
-        if (resolution instanceof Resolution.Unreachable unreachable) {
-            return UnreachableTarget.of(target, unreachable);
+        Outcome outcome =
+                resolve(RestoreRequest.of(target), Optional.empty(), ProgressListener.NONE);
+        if (!(outcome instanceof Plan resolved)) {
+            return outcome;
         }
-        var plan = new RestorePlanner(clusters, request).plan(sources, resolution.orThrow());
-        return finish(request, sources, plan, Optional.empty(), false, Agreement.NOT_COMPARABLE);
+        return complete(resolved, Optional.empty(), /* resumed= */ false, /* compare= */ false)
+                .plannedIn(Duration.ZERO);
     }
 
     /// Returns the name of the cluster whose backups are restored.
@@ -240,12 +334,11 @@ public final class RestoreService {
         return name;
     }
 
-    private ManagedSpec spec(
-            NewCluster cluster, RestoreFacts sources, RestorePlan plan, ProgressListener progress)
+    private ManagedSpec spec(NewCluster cluster, RestorePlan plan, ProgressListener progress)
             throws IOException, InterruptedException {
         // A store in the spec of a lost manager may be lost too, or need other options here.
         var source =
-                sources.spec()
+                scope.spec()
                         .map(spec ->
                                 scope.cluster().isEmpty() && spec.backup().store().isPresent()
                                         ? spec.withStore(scope.address())
@@ -313,32 +406,20 @@ public final class RestoreService {
     /// @param lockTimeout how long to wait for another command that is creating the same cluster
     public Plan plan(RestoreRequest request, Duration lockTimeout, ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources =
-                request.destination() instanceof RestoreRequest.InPlace inPlace
-                                && inPlace.name().equals(scope.name())
-                        ? RestoreFacts.of(scope, request.target(), inPlace.view(), clock, progress)
-                        : RestoreFacts.of(scope, request.target(), clock, progress);
-        return switch (request.destination()) {
-            case Undecided _ -> throw new IllegalArgumentException("a restore needs a destination");
-            case ToFile(var file) -> planFile(request, sources, file);
-            case RestoreRequest.InPlace _ -> planSnapshot(request, sources);
-            case NewCluster cluster -> {
-                OperationWait.awaitFree(clusters, cluster.name(), lockTimeout, progress);
-                yield planCluster(request, sources, cluster, progress);
-            }
-        };
+        if (request.destination() instanceof NewCluster cluster) {
+            OperationWait.awaitFree(clusters, cluster.name(), lockTimeout, progress);
+            return planCluster(request, cluster, progress);
+        }
+        Plan resolved = resolve(request, Optional.empty(), progress).orThrow();
+        resolved.sources().requireDecryptable(resolved.point().chain());
+        Plan plan = complete(resolved, Optional.empty(), /* resumed= */ false, /* compare= */ true);
+        if (request.destination() instanceof ToFile(var file)) {
+            requireWritable(file, plan);
+        }
+        return plan;
     }
 
-    private Plan planSnapshot(RestoreRequest request, RestoreFacts sources)
-            throws IOException, InterruptedException {
-        var plan = new RestorePlanner(clusters, request).plan(sources);
-        sources.requireDecryptable(plan.point().chain());
-        return finish(request, sources, plan, Optional.empty(), false);
-    }
-
-    private Plan planFile(RestoreRequest request, RestoreFacts sources, Path file)
-            throws IOException, InterruptedException {
-        var plan = planSnapshot(request, sources);
+    private static void requireWritable(Path file, Plan plan) throws IOException {
         if (Files.exists(file)) {
             throw ErrorCode.ALREADY_EXISTS.error(
                     file + " already exists",
@@ -358,114 +439,35 @@ public final class RestoreService {
         // The run first removes the files that a killed run has left there.
         if (!Files.exists(stagingDirectory(file))) {
             SnapshotRebuilder.requireSpace(
-                    plan.restore(), sources.scratch().directory(), file.resolveSibling(""));
+                    plan.restore(), plan.sources().scratch().directory(), file.resolveSibling(""));
         }
-        return plan;
     }
 
     private static Path stagingDirectory(Path file) {
         return file.resolveSibling("." + file.getFileName() + ".restoring");
     }
 
-    private Plan planCluster(
-            RestoreRequest request,
-            RestoreFacts sources,
-            NewCluster cluster,
-            ProgressListener progress)
+    private Plan planCluster(RestoreRequest request, NewCluster cluster, ProgressListener progress)
             throws IOException, InterruptedException {
-        var planner = new RestorePlanner(clusters, request);
-        var unfinished = planner.unfinished(cluster.name());
+        Optional<Unfinished> unfinished = Unfinished.read(clusters, cluster.name());
         clusters.registry().requireNameUnused(cluster.name());
-        var plan =
-                unfinished.isPresent()
-                        ? planner.resume(sources, scope.name(), unfinished.get())
-                        : planner.plan(sources);
-        sources.requireDecryptable(plan.point().chain());
+        Plan resolved = resolve(request, unfinished, progress).orThrow();
+        resolved.sources().requireDecryptable(resolved.point().chain());
         var begun = unfinished.filter(Unfinished::begun);
-
-        var spec = begun.isPresent() ? begun.get().spec() : spec(cluster, sources, plan, progress);
+        var spec =
+                begun.isPresent()
+                        ? begun.get().spec()
+                        : spec(cluster, resolved.restore(), progress);
         // A resumed restore checks the space after it has removed the files of the interrupted run.
         if (unfinished.isEmpty()) {
-            Restorer.requireSpace(plan, spec, clusters.stateRoot());
+            Restorer.requireSpace(resolved.restore(), spec, clusters.stateRoot());
         }
         clusters.checkSharing(spec, progress);
         installer.verify(installer.binaries(spec.version(), progress));
         serverChecks
                 .apply(new Servers(spec, cluster.specFile().orElse(null)))
                 .requireForNewCluster(spec, progress);
-        return finish(
-                request,
-                sources,
-                RestorePlanner.forSpec(spec, plan),
-                Optional.of(spec),
-                begun.isPresent());
-    }
-
-    private Plan finish(
-            RestoreRequest request,
-            RestoreFacts sources,
-            RestorePlan plan,
-            Optional<ManagedSpec> spec,
-            boolean resumed)
-            throws IOException, InterruptedException {
-        Agreement running = sources.compareWithCluster(plan.point());
-        return finish(request, sources, plan, spec, resumed, running)
-                .plannedIn(commandTime.elapsed());
-    }
-
-    /// @param running whether the running cluster has the data of the restore point
-    private Plan finish(
-            RestoreRequest request,
-            RestoreFacts sources,
-            RestorePlan plan,
-            Optional<ManagedSpec> spec,
-            boolean resumed,
-            Agreement running)
-            throws IOException {
-        var source = sources.spec();
-        // Without a destination, the estimate is for a replacement of the same size.
-        int members;
-
-        if (request.destination() instanceof RestoreRequest.InPlace cluster) {
-            members = cluster.members();
-
-        } else if (request.destination() instanceof Undecided) {
-            members = source.flatMap(ClusterSpec::desiredMembers).orElse(0);
-        } else {
-            members = spec.map(ManagedSpec::members).orElse(0);
-        }
-        RestoreRates rates = RestoreRates.read(scope.managerState().root());
-        RestoreChain chain = plan.point().chain();
-        String store = scope.address().toString();
-        var estimate = rates.estimate(chain, store, members);
-        Duration backups = Duration.ZERO;
-        if (request.destination() instanceof RestoreRequest.InPlace inPlace) {
-            RestoreRequest.Overhead overhead = inPlace.overhead();
-            Duration upload = RestoreRates.upload(chain, overhead.uploads());
-            estimate =
-                    rates.estimateInPlace(chain, store, members, overhead.uploads())
-                            .withWaits(upload.plus(overhead.check()), overhead.restart());
-            backups = estimate.backup(overhead.before()).plus(estimate.backup(overhead.after()));
-        } else if (request.destination() instanceof NewCluster cluster
-                && cluster.name().equals(plan.base().cluster())) {
-            backups = estimate.backup(RestoreRates.BackupKind.SNAPSHOT);
-        }
-        var expected =
-                new RestorePreview.Estimate(
-                        PhaseTimes.of(Duration.ZERO, estimate.phases(), backups),
-                        estimate.firstGuess());
-        return new Plan(
-                request,
-                sources,
-                plan,
-                source,
-                spec,
-                members,
-                running,
-                expected,
-                Optional.empty(),
-                Optional.empty(),
-                resumed);
+        return complete(resolved, Optional.of(spec), begun.isPresent(), /* compare= */ true);
     }
 
     /// Runs the restore.
@@ -529,7 +531,8 @@ public final class RestoreService {
                                     transfer);
             transfer.close();
             if (!planned.resumed()) {
-                recordRates(scope, report.snapshot().chain(), planned.members(), report.phases());
+                planned.estimator()
+                        .learn(report.snapshot().chain(), planned.members(), report.phases());
             }
             ClusterStore.noteLocation(clusters.managerState(), cluster, progress);
             if (!cluster.spec().backup().storesWithoutEncryptionChoice().isEmpty()) {
@@ -599,7 +602,7 @@ public final class RestoreService {
             Files.move(partial, file);
             time.assign(Part.FETCH, rebuilt.fetch());
             time.end(Part.REBUILD);
-            recordRates(scope, rebuilt.snapshot().chain(), 0, time.phases());
+            planned.estimator().learn(rebuilt.snapshot().chain(), 0, time.phases());
             return RestoreResult.of(
                     file,
                     rebuilt.snapshot(),
@@ -608,14 +611,5 @@ public final class RestoreService {
         } finally {
             staging.removeWhenEmpty();
         }
-    }
-
-    /// Updates the rates from which later restores are estimated.
-    public static void recordRates(
-            BackupScope scope, RestoreChain chain, int members, Phases phases) {
-        var stateRoot = scope.managerState().root();
-        RestoreRates.read(stateRoot)
-                .learn(chain, scope.address().toString(), members, phases)
-                .write(stateRoot);
     }
 }
