@@ -5,7 +5,6 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.TransferListener;
-import dev.quorate.backup.catalog.DrillRecord.Phases;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
@@ -25,11 +24,14 @@ import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.ClusterId;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.restore.PhaseClock.Part;
 import dev.quorate.restore.install.EtcdutlRestore;
 import dev.quorate.restore.install.RestoreTool.Input;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
 import dev.quorate.restore.rebuild.RestoreRepository;
+import dev.quorate.restore.verify.RestoreVerification;
 import dev.quorate.restore.verify.RestoreVerifier;
 
 import java.io.IOException;
@@ -83,7 +85,7 @@ public record Restorer(
             throws IOException, InterruptedException {
         try (var lock = cluster.lock(Role.OPERATION, command, user)) {
             requireSameRestore(cluster);
-            keepAccess(cluster, plan.point().chain().base().manifest(), clock);
+
             var placements = Placement.initial(cluster.spec());
             var scratch = ScratchDirectory.at(cluster.state().scratch());
             // Once one member has its data, all others must get the same.
@@ -97,13 +99,6 @@ public record Restorer(
             var rebuilding = new SnapshotRebuilder(parts, plan, clock);
             var file = scratch.newFile();
             var tool = tools.writer().apply(binaries, file);
-            // A resumed restore may have installed some members, so it leaves the choice to the
-            // planner.
-            StagedMembers staged =
-                    cluster.context()
-                            .staging(tool, cluster.spec(), lock)
-                            .atFirstStep(
-                                    cluster.state().journal().hasSteps() ? List.of() : placements);
             // Files left by a killed run must not count against the free space.
             cleanUp(tool, cluster.spec(), placements);
             requireSpace(plan, cluster.spec(), scratch.directory());
@@ -113,46 +108,27 @@ public record Restorer(
                 RestoreCheckpoint.of(plan, origin(plan)).revisionOnly().write(cluster.state());
             }
             try {
+                var time = new PhaseClock(clock);
                 // No process reads the file later: a resumed restore builds it again.
                 var rebuilt = rebuilding.writeTo(file, Trailer.OMITTED, scratch, scratch, transfer);
+                time.assign(Part.FETCH, rebuilt.fetch());
+                time.end(Part.REBUILD);
                 lock.check();
                 writeCheckpoint(cluster, rebuilt.snapshot());
-                var record = cluster.record();
-                var began = clock.instant();
-                var report =
-                        cluster.run(
-                                new Cluster.Request(
-                                        new Intent.Restore(record.incarnation(), placements),
-                                        command,
-                                        user,
-                                        timeout),
-                                lock,
-                                binaries,
-                                Optional.of(staged),
-                                steps);
-                var started = clock.instant();
-                var source = plan.point().chain().base().manifest().clusterId();
-                var verification =
-                        tools.verifier()
-                                .apply(source, rebuilt.snapshot().rebuilt())
-                                .verify(cluster);
-                var verified = clock.instant();
+                var start = new Start(binaries, tool, command, user, timeout, steps);
+                RestoreVerification verification =
+                        install(cluster, lock, rebuilt.snapshot(), start, time);
                 // Clean up first: a rerun gets here only while the cluster is still bootstrapping.
                 cleanUp(tool, cluster.spec(), placements);
+                ClusterRecord record = cluster.record();
                 cluster.state().write(record.in(State.ACTIVE));
-                var placing = report.installTime();
                 return new RestoreReport(
                         cluster.name(),
                         LineageId.of(verification.clusterId(), record.incarnation()),
                         cluster.spec().members(),
                         rebuilt.snapshot(),
                         verification,
-                        new Phases(
-                                rebuilt.fetch(),
-                                rebuilt.rebuild(),
-                                placing,
-                                Duration.between(began, started).minus(placing),
-                                Duration.between(started, verified)));
+                        time.phases());
             } catch (OperatorException | IOException failed) {
                 try {
                     // Partial files can be as large as the database, on a disk that others use too.
@@ -172,6 +148,54 @@ public record Restorer(
                 Files.deleteIfExists(file);
             }
         }
+    }
+
+    /// How [#install] starts the members.
+    ///
+    /// @param tool creates their data directories from the rebuilt file
+    /// @param timeout the time allowed for the members to start
+    public record Start(
+            EtcdBinaries binaries,
+            RestoredData tool,
+            String command,
+            String user,
+            Duration timeout,
+            OperationListener steps) {}
+
+    /// Stages the rebuilt data on the members, starts them, and compares them with it. A drill
+    /// takes these steps too.
+    public RestoreVerification install(
+            ManagedCluster cluster,
+            HeldLock lock,
+            RebuiltSnapshot snapshot,
+            Start start,
+            PhaseClock time)
+            throws IOException, InterruptedException {
+        keepAccess(cluster, plan.base(), clock);
+        List<Placement> members = Placement.initial(cluster.spec());
+        // A resumed restore may have installed some members, so it leaves the choice to the
+        // planner.
+        StagedMembers staged =
+                cluster.context()
+                        .staging(start.tool(), cluster.spec(), lock)
+                        .atFirstStep(cluster.state().journal().hasSteps() ? List.of() : members);
+        time.end(Part.INSTALL);
+
+        var request =
+                new Cluster.Request(
+                        new Intent.Restore(cluster.record().incarnation(), members),
+                        start.command(),
+                        start.user(),
+                        start.timeout());
+        var report =
+                cluster.run(request, lock, start.binaries(), Optional.of(staged), start.steps());
+        time.assign(Part.INSTALL, report.installTime());
+        time.end(Part.START);
+
+        RestoreVerification verification =
+                tools.verifier().apply(plan.base().clusterId(), snapshot.rebuilt()).verify(cluster);
+        time.end(Part.VERIFY);
+        return verification;
     }
 
     /// Lets Quorate connect as `root` if the backup has authentication enabled. That user always

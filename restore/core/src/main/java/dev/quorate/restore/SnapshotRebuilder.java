@@ -24,10 +24,6 @@ public record SnapshotRebuilder(RestoreRepository source, RestorePlan plan, Inst
     public record Result(RebuiltSnapshot snapshot, Duration fetch, Duration rebuild) {}
 
     /// Returns an upper bound for the size of the file.
-    public long bytesMax() {
-        return bytesMax(plan);
-    }
-
     public static long bytesMax(RestorePlan plan) {
         return (long) (plan.point().chain().rawBytes() * SPARE);
     }
@@ -48,7 +44,7 @@ public record SnapshotRebuilder(RestoreRepository source, RestorePlan plan, Inst
     /// Fetches the inputs as [#writeTo] does, and returns the users that the file would have.
     public AuthState readUsers(ScratchDirectory inputs, TransferListener listener)
             throws IOException, InterruptedException {
-        try (var fetched = StagedInputs.fetch(source, plan.point().chain(), inputs, listener)) {
+        try (var fetched = fetch(inputs, listener)) {
             return fetched.base().auth();
         }
     }
@@ -65,18 +61,30 @@ public record SnapshotRebuilder(RestoreRepository source, RestorePlan plan, Inst
             ScratchDirectory output,
             TransferListener listener)
             throws IOException, InterruptedException {
-        var chain = plan.point().chain();
-        source.backups().reader().requireDecryptable(chain.base().manifest());
+        source.backups().reader().requireDecryptable(plan.base());
         requireSpace(plan, inputs.directory(), output.directory());
         var began = clock.instant();
-        try (var fetched = StagedInputs.fetch(source, chain, inputs, listener)) {
+        try (var fetched = fetch(inputs, listener)) {
             var there = clock.instant();
-            listener.started("rebuilding revision " + chain.revision(), 0);
-            var store = RebuiltSnapshot.write(fetched, plan.options(), target, trailer);
+            var store = write(fetched, target, trailer, listener);
             return new Result(
                     store,
                     Duration.between(began, there),
                     Duration.between(there, clock.instant()));
         }
+    }
+
+    /// The first half of [#writeTo], for a caller that reads the inputs afterward and closes them.
+    public StagedInputs fetch(ScratchDirectory inputs, TransferListener listener)
+            throws IOException, InterruptedException {
+        return StagedInputs.fetch(source, plan.point().chain(), inputs, listener);
+    }
+
+    /// The second half of [#writeTo].
+    public RebuiltSnapshot write(
+            StagedInputs inputs, Path target, Trailer trailer, TransferListener listener)
+            throws IOException, InterruptedException {
+        listener.started("rebuilding revision " + plan.point().revision(), 0);
+        return RebuiltSnapshot.write(inputs, plan.options(), target, trailer);
     }
 }

@@ -10,8 +10,6 @@ import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.manager.apply.OperationListener;
-import dev.quorate.manager.apply.StagedMembers;
-import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.control.ManagedCluster;
@@ -19,8 +17,6 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.RangeReader;
 import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.observe.Observer;
-import dev.quorate.manager.plan.model.Intent;
-import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
@@ -28,6 +24,8 @@ import dev.quorate.manager.spec.local.PortChooser;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.restore.DiskSpaceCheck;
+import dev.quorate.restore.PhaseClock;
+import dev.quorate.restore.PhaseClock.Part;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.SnapshotRebuilder;
@@ -38,7 +36,6 @@ import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.restore.rebuild.StagedInputs;
 import dev.quorate.restore.verify.KeyVerifier;
 import dev.quorate.restore.verify.RestoreVerification;
-import dev.quorate.restore.verify.RestoreVerifier;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,13 +44,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// Runs a restore drill with the same steps as a real restore: fetch, rebuild, install, start and
-/// verify. It then compares every key, decodes Kubernetes objects, and removes the scratch cluster.
-/// If a drill is interrupted, the next drill of the same cluster cleans up.
+/// Runs a restore drill with the steps of a real restore, which are those of [SnapshotRebuilder]
+/// and [Restorer#install]. It then compares every key, decodes Kubernetes objects, and removes the
+/// scratch cluster. If a drill is interrupted, the next drill of the same cluster cleans up.
 public final class DrillRunner {
     private static final Duration READ_DEADLINE = Duration.ofSeconds(60);
 
@@ -127,7 +123,7 @@ public final class DrillRunner {
     /// Returns the disk space that the drill needs at most. It includes the fetched snapshot and
     /// changes, which stay on disk until every key is compared.
     private long bytesMax() {
-        long rebuilt = new SnapshotRebuilder(source, plan, settings.clock()).bytesMax();
+        long rebuilt = SnapshotRebuilder.bytesMax(plan);
         return plan.point().chain().rawBytes()
                 + DiskSpaceCheck.bytesFor(rebuilt, settings.members());
     }
@@ -139,11 +135,7 @@ public final class DrillRunner {
         private final Listeners listeners;
         private final DrillRedaction redaction;
         private final Instant began = settings.clock().instant().truncatedTo(ChronoUnit.MILLIS);
-        private Duration fetch = Duration.ZERO;
-        private Duration rebuild = Duration.ZERO;
-        private Duration install = Duration.ZERO;
-        private Duration start = Duration.ZERO;
-        private Duration verify = Duration.ZERO;
+        private final PhaseClock time = new PhaseClock(settings.clock());
         private Duration compared = Duration.ZERO;
         private boolean rebuilt;
         private long keys;
@@ -158,17 +150,16 @@ public final class DrillRunner {
         }
 
         void run() throws IOException, InterruptedException {
-            var chain = plan.point().chain();
+            var rebuilder = new SnapshotRebuilder(source, plan, settings.clock());
             var scratch = ScratchDirectory.at(scratchState.root().resolve("scratch"));
             scratch.requireSpace(bytesMax());
             var file = scratch.newFile();
-            var from = settings.clock().instant();
-            try (var inputs = StagedInputs.fetch(source, chain, scratch, listeners.transfer())) {
-                var fetched = settings.clock().instant();
-                fetch = Duration.between(from, fetched);
-                listeners.transfer().started("rebuilding revision " + chain.revision(), 0);
-                var store = RebuiltSnapshot.write(inputs, plan.options(), file, Trailer.OMITTED);
-                rebuild = Duration.between(fetched, settings.clock().instant());
+            time.skip();
+            // The inputs stay until every key is compared with them.
+            try (var inputs = rebuilder.fetch(scratch, listeners.transfer())) {
+                time.end(Part.FETCH);
+                var store = rebuilder.write(inputs, file, Trailer.OMITTED, listeners.transfer());
+                time.end(Part.REBUILD);
                 rebuilt = true;
                 serve(store, inputs);
             } finally {
@@ -185,38 +176,27 @@ public final class DrillRunner {
 
         private void serve(RebuiltSnapshot store, StagedInputs inputs)
                 throws IOException, InterruptedException {
-            Instant rebuiltAt = settings.clock().instant();
+
             var command = "dr drill -c " + manifest.cluster();
             try (var cluster = prepare();
                     var lock = cluster.lock(Role.OPERATION, command, settings.user())) {
-                Restorer.keepAccess(cluster, manifest, settings.clock());
-                List<Placement> members = Placement.initial(cluster.spec());
                 var tool =
                         new EtcdutlRestore(
                                 settings.binaries(),
                                 store.rebuilt().file(),
                                 /* unprivileged= */ true,
                                 Input.DISPOSABLE);
-                StagedMembers staged =
-                        cluster.context().staging(tool, cluster.spec(), lock).atFirstStep(members);
-                var placed = settings.clock().instant();
-                var report =
-                        cluster.run(
-                                new Cluster.Request(
-                                        new Intent.Restore(cluster.record().incarnation(), members),
-                                        command,
-                                        settings.user(),
-                                        settings.timeout()),
-                                lock,
+                var start =
+                        new Restorer.Start(
                                 settings.binaries(),
-                                Optional.of(staged),
+                                tool,
+                                command,
+                                settings.user(),
+                                settings.timeout(),
                                 listeners.steps());
-                var started = settings.clock().instant();
-                install = Duration.between(rebuiltAt, placed).plus(report.installTime());
-                start = Duration.between(rebuiltAt, started).minus(install);
-                var verification =
-                        new RestoreVerifier(manifest.clusterId(), store.rebuilt()).verify(cluster);
-                verify = Duration.between(started, settings.clock().instant());
+                RestoreVerification verification =
+                        new Restorer(source, plan, settings.clock())
+                                .install(cluster, lock, store, start, time);
                 hashKv = verification.hashKv();
                 compare(cluster, inputs, verification);
             }
@@ -308,9 +288,7 @@ public final class DrillRunner {
                     redaction.hashKv(hashKv),
                     problem,
                     objects.result(),
-                    new DrillRecord.Timing(
-                            new DrillRecord.Phases(fetch, rebuild, install, start, verify),
-                            compared),
+                    new DrillRecord.Timing(time.phases(), compared),
                     chain.storedBytes(),
                     settings.toolVersion(),
                     began);

@@ -110,7 +110,7 @@ class DrillRunnerTest {
     void requiresSpaceForInputsSnapshotAndEveryMember() throws IOException {
         var plan = plan(shelf.tooLarge(50));
         long fetched = plan.point().chain().rawBytes();
-        long rebuilt = new SnapshotRebuilder(archive(), plan, CLOCK).bytesMax();
+        long rebuilt = SnapshotRebuilder.bytesMax(plan);
 
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> runDrill(plan))
