@@ -332,6 +332,12 @@ class ArchitectureTest {
                     URI.getHost: Urls Download KubeconfigReader ListenAddress
                     # One class decides whether a signature is trusted.
                     VerifyingKey.accepts: SignatureStatus VerifyingKey
+                    # Other code asks Backup.trusted. These name the signer or its fault, or compare two keys.
+                    Backup.signatureStatus: BackupFilter BackupInfo BackupService BackupVerifier ManagerTakeover SnapshotReader StoreClaims UncoveredBackups UnknownSuccessor
+                    # These have a key that their repository may lack. Each says why.
+                    Catalog.markedFor: BackupScope EvidenceCollector RepositoryCheck RepositoryCopy ResumePointResolver SnapshotReader StoredHistory
+                    # The reader marks each backup. The services describe one that they have just signed.
+                    Backup.<init>: Backup BackupService CatalogReader SnapshotFileService
                     # Only the local spool needs no endorsement.
                     VerifyingKey.succeeding: Spool
                     # Only SettingsGate stores a spec or creates settings for upload. The others print or compare a spec, or change other files.

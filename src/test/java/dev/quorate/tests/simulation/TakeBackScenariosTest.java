@@ -99,7 +99,7 @@ class TakeBackScenariosTest {
                             new DirectoryStore(story.deployment.store(), StoreSettings.DEFAULT),
                             "prod");
             VerifyingKey key = state(story.manager).openPki().signer().verifyingKey();
-            assertThat(repository.trusting(key).catalog().latest(key).orElseThrow().id())
+            assertThat(repository.trusting(key).catalog().latest().orElseThrow().id())
                     .isGreaterThan(own);
             story.run(
                             "restore plan --to-file %s --store file://%s %s"

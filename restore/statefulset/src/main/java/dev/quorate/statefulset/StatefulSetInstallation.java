@@ -129,9 +129,8 @@ public final class StatefulSetInstallation implements Installation {
     private static Optional<EtcdVersion> backedUpVersion(Cluster cluster, InPlaceContext context)
             throws IOException {
         try (var scope = context.openBackups(cluster)) {
-            return scope.repository()
-                    .catalog()
-                    .newest(scope.requireSigner())
+            return scope.catalogOfSigner()
+                    .newest()
                     .flatMap(backup -> EtcdVersion.reported(backup.manifest().etcdVersion()));
         }
     }

@@ -281,7 +281,7 @@ public final class ArchiveFixture implements AutoCloseable {
     }
 
     RecoveryWindow window() throws IOException {
-        return RecoveryWindow.of(backups.catalog(), catalog(), key.verifyingKey());
+        return RecoveryWindow.of(backups.catalog().markedFor(key.verifyingKey()), catalog());
     }
 
     /// Returns the archived changes after a revision, by revision. Fails if a revision is missing.

@@ -54,7 +54,6 @@ import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Gatherers;
 import java.util.stream.LongStream;
@@ -424,9 +423,11 @@ final class RestoreFixture implements AutoCloseable {
         var startArchiver = archived();
         var holdings =
                 new RestorableCatalog(
-                        startArchiver.backups().catalog(),
-                        startArchiver.catalog(),
-                        Optional.of(cluster.pki().signer().verifyingKey()));
+                        startArchiver
+                                .backups()
+                                .catalog()
+                                .markedFor(cluster.pki().signer().verifyingKey()),
+                        startArchiver.catalog());
         return holdings.chain(holdings.lineages().getFirst(), revision).orElseThrow();
     }
 

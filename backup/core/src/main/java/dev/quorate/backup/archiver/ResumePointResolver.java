@@ -13,6 +13,7 @@ import dev.quorate.backup.archiver.WatchOutcome.Stalled;
 import dev.quorate.backup.archiver.WatchOutcome.Stopped;
 import dev.quorate.backup.archiver.WatchOutcome.TooFarBehind;
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Manifest;
@@ -269,10 +270,16 @@ final class ResumePointResolver {
                 .max(Comparator.comparingLong(Manifest::revision).thenComparing(Manifest::takenAt));
     }
 
+    /// Lists the backups. The repository is opened before the archiver reads its key, and a
+    /// rotation may have come in between.
+    private Catalog catalog() throws IOException {
+        return setup.repository().catalog().markedFor(setup.key().verifyingKey());
+    }
+
     private List<Backup> backups(LineageId lineage) throws IOException {
-        var trusted = setup.key().verifyingKey();
-        return setup.repository().catalog().backups().stream()
-                .filter(backup -> backup.lineage().equals(lineage) && backup.selectable(trusted))
+
+        return catalog().backups().stream()
+                .filter(backup -> backup.lineage().equals(lineage) && backup.selectable())
                 .toList();
     }
 
@@ -488,9 +495,9 @@ final class ResumePointResolver {
 
     /// Returns the snapshots that a restore can start from, ordered by their first revision.
     private List<Manifest> snapshots(LineageId lineage) throws IOException {
-        var trusted = setup.key().verifyingKey();
-        return setup.repository().catalog().backups().stream()
-                .filter(backup -> backup.lineage().equals(lineage) && backup.canBeBase(trusted))
+
+        return catalog().backups().stream()
+                .filter(backup -> backup.lineage().equals(lineage) && backup.canBeBase())
                 .map(Backup::manifest)
                 .sorted(Comparator.comparingLong(Manifest::compactRevision))
                 .toList();

@@ -594,7 +594,6 @@ public final class SnapshotBackup {
                         own.window(),
                         own.backups(),
                         own.log(),
-                        trusted,
                         restoreTime,
                         listedAt,
                         attempt.store().id(),

@@ -16,6 +16,7 @@ import java.util.Optional;
 /// A backup as listed in the catalog.
 ///
 /// @param signatureStatus the signature status of the manifest
+/// @param trusted whether the key of its [Catalog] accepts that signature
 /// @param verifications the relevant verification records signed by the manifest's key: the newest
 ///   overall and the newest of each level
 /// @param held whether a hold exempts the backup from retention
@@ -24,6 +25,7 @@ import java.util.Optional;
 public record Backup(
         Manifest manifest,
         SignatureStatus signatureStatus,
+        boolean trusted,
         List<VerificationRecord> verifications,
         boolean held,
         boolean complete,
@@ -40,17 +42,36 @@ public record Backup(
                         .toList();
     }
 
+    /// Describes a backup that this manager has just signed.
     public Backup(
             Manifest manifest,
-            SignatureStatus signatureStatus,
+            VerifyingKey signer,
             Optional<VerificationRecord> lastVerification,
             boolean held) {
-        this(manifest, signatureStatus, lastVerification.stream().toList(), held, true, false);
+        this(
+                manifest,
+                new SignatureStatus.Signed(signer),
+                true,
+                lastVerification.stream().toList(),
+                held,
+                true,
+                false);
     }
 
     /// Returns this backup as if its data object existed.
     public Backup assumingComplete() {
-        return new Backup(manifest, signatureStatus, verifications, held, true, accepted);
+        return new Backup(manifest, signatureStatus, trusted, verifications, held, true, accepted);
+    }
+
+    Backup markedFor(VerifyingKey key) {
+        return new Backup(
+                manifest,
+                signatureStatus,
+                signatureStatus.isSignedBy(key),
+                verifications,
+                held,
+                complete,
+                accepted);
     }
 
     public BackupId id() {
@@ -176,8 +197,8 @@ public record Backup(
     /// Returns whether the backup may be the base of a revision or a time that an operator names:
     /// it is verified, not imported, signed by the trusted key, and an operator can accept any
     /// suspicion.
-    public boolean canBeBase(VerifyingKey trusted) {
-        return signatureStatus.isSignedBy(trusted)
+    public boolean canBeBase() {
+        return trusted
                 && level().verified()
                 && suspicions().stream().noneMatch(Suspicion::disputes)
                 && !lineage().imported();
@@ -185,7 +206,7 @@ public record Backup(
 
     /// Returns whether the backup may be selected automatically: it can be a base, and is not
     /// suspect.
-    public boolean selectable(VerifyingKey trusted) {
-        return canBeBase(trusted) && !suspect();
+    public boolean selectable() {
+        return canBeBase() && !suspect();
     }
 }

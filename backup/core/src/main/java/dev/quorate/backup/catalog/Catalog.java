@@ -16,11 +16,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /// Lists all backups of a cluster. It is built from the store alone and needs no local state.
 ///
+/// @param key the key that the backups are [marked][Backup#trusted] for. Without one, no backup is
+///   trusted.
 /// @param backups sorted by time; of those that the trusted key did not sign, only the newest few
 /// @param orphans up to 1,000 data objects without a manifest, from backups that are in progress or
 ///   were interrupted
@@ -29,6 +30,7 @@ import java.util.stream.Collectors;
 /// @param drills the trusted drills, newest first, back to the last that passed
 public record Catalog(
         String cluster,
+        Optional<VerifyingKey> key,
         List<Backup> backups,
         List<Orphan> orphans,
         List<Unreadable> unreadable,
@@ -71,13 +73,28 @@ public record Catalog(
         var prefix =
                 new RepositoryLayout(cluster).verifications(backup.lineage(), backup.id())
                         + VerificationLevel.CORRUPT.text();
-        return unread.keys().stream().anyMatch(key -> key.text().startsWith(prefix));
+        return unread.keys().stream().anyMatch(object -> object.text().startsWith(prefix));
+    }
+
+    /// Returns the same backups, marked for a key that the catalog may not have been read with.
+    /// Unlike a catalog that is read with that key, it may have revoked backups and lack older
+    /// ones.
+    public Catalog markedFor(VerifyingKey other) {
+        return new Catalog(
+                cluster,
+                Optional.of(other),
+                backups.stream().map(backup -> backup.markedFor(other)).toList(),
+                orphans,
+                unreadable,
+                unread,
+                drills);
     }
 
     /// Returns the catalog as if every manifest still had its data object.
     public Catalog assumingComplete() {
         return new Catalog(
                 cluster,
+                key,
                 backups.stream().map(Backup::assumingComplete).toList(),
                 orphans,
                 unreadable,
@@ -89,6 +106,7 @@ public record Catalog(
     public Catalog keeping(List<Backup> kept) {
         return new Catalog(
                 cluster,
+                key,
                 kept,
                 orphans,
                 unreadable,
@@ -108,6 +126,7 @@ public record Catalog(
     public Catalog without(Backup backup) {
         return new Catalog(
                 cluster,
+                key,
                 backups.stream().filter(other -> !other.equals(backup)).toList(),
                 orphans,
                 unreadable,
@@ -118,36 +137,33 @@ public record Catalog(
     /// Returns the newest backup, usable or not. An untrusted backup is returned only if there is
     /// no trusted one, because it can state any time. Imported backups rank below the cluster's
     /// own.
-    public Optional<Backup> newest(VerifyingKey trusted) {
+    public Optional<Backup> newest() {
         return backups.stream()
                 .max(
-                        Comparator.comparing((Backup backup) ->
-                                        backup.signatureStatus().isSignedBy(trusted))
+                        Comparator.comparing(Backup::trusted)
                                 .thenComparing(backup -> !backup.lineage().imported())
                                 .thenComparing(Backup::id));
     }
 
     /// Returns the newest backup that may be selected automatically.
-    public Optional<Backup> latest(VerifyingKey trusted) {
-        return backups.stream()
-                .filter(backup -> backup.selectable(trusted))
-                .max(Comparator.comparing(Backup::id));
+    public Optional<Backup> latest() {
+        return backups.stream().filter(Backup::selectable).max(Comparator.comparing(Backup::id));
     }
 
     /// Returns whether a lineage has the data of a cluster that has lost its history, and no backup
     /// that may be selected.
-    public boolean isLost(LineageId lineage, VerifyingKey trusted) {
-        return lastLoss(lineage, trusted).isPresent();
+    public boolean isLost(LineageId lineage) {
+        return lastLoss(lineage).isPresent();
     }
 
     /// Returns the last backup that shows the loss, if the lineage [#isLost].
-    public Optional<Backup> lastLoss(LineageId lineage, VerifyingKey trusted) {
+    public Optional<Backup> lastLoss(LineageId lineage) {
         List<Backup> own =
                 backups.stream()
                         .filter(backup -> backup.lineage().equals(lineage))
-                        .filter(backup -> backup.signatureStatus().isSignedBy(trusted))
+                        .filter(Backup::trusted)
                         .toList();
-        if (own.stream().anyMatch(backup -> backup.selectable(trusted))) {
+        if (own.stream().anyMatch(Backup::selectable)) {
             return Optional.empty();
         }
         return own.reversed().stream().filter(Backup::lostHistory).findFirst();
@@ -156,8 +172,8 @@ public record Catalog(
     /// Returns the lineages whose data has replaced the [#latest] backup's, possibly on purpose,
     /// oldest first. While there are any, `--latest` refuses and nothing is pruned. A restore or an
     /// acceptance ends that, because either makes a later backup selectable.
-    public List<LineageId> undecided(VerifyingKey trusted) {
-        Optional<Backup> latest = latest(trusted);
+    public List<LineageId> undecided() {
+        Optional<Backup> latest = latest();
         if (latest.isEmpty()) {
             return List.of();
         }
@@ -165,49 +181,39 @@ public record Catalog(
                 .filter(backup ->
                         backup.manifest().undecided()
                                 && backup.id().compareTo(latest.get().id()) > 0)
-                .filter(backup -> backup.signatureStatus().isSignedBy(trusted))
+                .filter(Backup::trusted)
                 .map(Backup::lineage)
                 .distinct()
-                .filter(lineage -> isLost(lineage, trusted))
+                .filter(this::isLost)
                 .toList();
     }
 
     /// Returns the newest backup if its lineage [#isLost].
-    public Optional<Backup> afterLostHistory(VerifyingKey trusted) {
-        return newest(trusted).filter(backup -> isLost(backup.lineage(), trusted));
+    public Optional<Backup> afterLostHistory() {
+        return newest().filter(backup -> isLost(backup.lineage()));
     }
 
     /// Returns the newest backup if only the lack of an acceptance keeps it from being selected.
-    public Optional<Backup> awaitingAcceptance(VerifyingKey trusted) {
+    public Optional<Backup> awaitingAcceptance() {
         return backups.stream()
-                .filter(backup -> backup.canBeBase(trusted))
+                .filter(Backup::canBeBase)
                 .max(Comparator.comparing(Backup::id))
                 .filter(Backup::suspect);
     }
 
-    /// Finds a backup by an ID that the operator entered.
+    /// Finds a backup by an ID that the operator entered. If several have the same ID, it prefers
+    /// the trusted one.
     ///
     /// @param text an ID, a unique ID prefix or [#LATEST]
-    /// @param trusted the key whose backup is preferred if several have the same ID
     /// @throws OperatorException [Failure#NOT_FOUND] if no backup matches, [Failure#BAD_INPUT] if
     ///   several do
-    public Backup find(String text, VerifyingKey trusted) {
-        if (text.equals(LATEST)) {
-            return newestIf(backup -> backup.selectable(trusted));
-        }
-        return findPreferring(text, backup -> backup.signatureStatus().isSignedBy(trusted));
-    }
-
-    /// Like [#find(String, VerifyingKey)], for a reader that trusts no key.
     public Backup find(String text) {
-        return text.equals(LATEST)
-                ? newestIf(backup -> !backup.suspect())
-                : findPreferring(text, _ -> false);
+        return text.equals(LATEST) ? findLatest() : findById(text);
     }
 
     /// Returns the newest backup, or refuses. An operator must not get an older or a doubtful
     /// backup without naming it.
-    private Backup newestIf(Predicate<Backup> usable) {
+    private Backup findLatest() {
         if (unread.backups().stream()
                 .anyMatch(id -> backups.isEmpty() || id.compareTo(backups.getLast().id()) > 0)) {
             throw unread.error("cannot use the newest backup");
@@ -216,7 +222,8 @@ public record Catalog(
             throw missing(LATEST);
         }
         Backup newest = backups.getLast();
-        if (!usable.test(newest)) {
+        // Without a key, no backup is selectable, but the newest may still be shown.
+        if (newest.suspect() || (key.isPresent() && !newest.selectable())) {
             throw ErrorCode.UNSAFE.error(
                     "cannot use 'latest': the newest backup, %s, is %s"
                             .formatted(
@@ -229,14 +236,14 @@ public record Catalog(
         return newest;
     }
 
-    private Backup findPreferring(String text, Predicate<Backup> preferred) {
+    private Backup findById(String text) {
         var found =
                 backups.stream().filter(backup -> backup.id().toString().startsWith(text)).toList();
         var exact = found.stream().filter(backup -> backup.id().toString().equals(text)).toList();
         if (exact.size() == 1) {
             return exact.getFirst();
         }
-        var own = exact.stream().filter(preferred).toList();
+        var own = exact.stream().filter(Backup::trusted).toList();
         if (own.size() == 1) {
             return own.getFirst();
         }

@@ -142,7 +142,8 @@ public final class CatalogReader {
         UnreadObjects unread = records.unread();
         List<DrillRecord> drills = drills(drillNames);
         records.save();
-        return new Catalog(layout.cluster(), backups, orphans, unreadable.list(), unread, drills);
+        return new Catalog(
+                layout.cluster(), trusted, backups, orphans, unreadable.list(), unread, drills);
     }
 
     private Comparator<StoredObject> newestDrillFirst() {
@@ -270,6 +271,7 @@ public final class CatalogReader {
                 new Backup(
                         read.manifest(),
                         read.signature(),
+                        documents.trusts(read.signature()),
                         verifications(listed, read.manifest(), owner),
                         hold.effective(),
                         hasData(found, read.manifest()),

@@ -170,10 +170,16 @@ public record RepositoryCopy(
         if (sourceHasNewestOfTarget(pass)) {
             return;
         }
-        Optional<Backup> kept = BackupRepository.open(target, cluster).catalog().latest(trusted);
+        // Reading them with the key would also fetch their drill records.
+        Optional<Backup> kept =
+                BackupRepository.open(target, cluster).catalog().markedFor(trusted).latest();
         List<Backup> offered =
-                BackupRepository.open(source, cluster).catalog().backups().stream()
-                        .filter(backup -> backup.selectable(trusted))
+                BackupRepository.open(source, cluster)
+                        .catalog()
+                        .markedFor(trusted)
+                        .backups()
+                        .stream()
+                        .filter(Backup::selectable)
                         .toList();
         if (kept.isEmpty() || offered.isEmpty() || offered.stream().anyMatch(Backup::accepted)) {
             return;
@@ -208,10 +214,7 @@ public record RepositoryCopy(
             return;
         }
         Catalog catalog = BackupRepository.open(source, cluster).trusting(trusted).catalog();
-        List<Backup> signed =
-                catalog.backups().stream()
-                        .filter(backup -> backup.signatureStatus().isSignedBy(trusted))
-                        .toList();
+        List<Backup> signed = catalog.backups().stream().filter(Backup::trusted).toList();
         if (!signed.isEmpty() && signed.getLast().manifest().encryption().isEmpty()) {
             throw context.encryption().refusal().withUnchanged("Nothing was copied.");
         }

@@ -227,7 +227,7 @@ public final class Branches {
         return ends.keySet().stream()
                 .filter(other ->
                         eligible(other)
-                                && !stored.backups().isLost(other.lineage(), stored.trusted())
+                                && !stored.backups().isLost(other.lineage())
                                 && !rivals(branch, other)
                                 && began(other).isAfter(began(branch)))
                 .max(Comparator.comparing(this::began));

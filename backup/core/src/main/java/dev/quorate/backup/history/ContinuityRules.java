@@ -462,8 +462,7 @@ public final class ContinuityRules {
             LineageId lineage = continuity.lineage();
             long archived = lineage.equals(evidence.lineage()) ? sizes.archived() : 0;
             suspicions.addAll(
-                    DataLossHeuristics.of(
-                            sizes.snapshot(), sizes.earlierIn(lineage), archived, sizes.trusted()));
+                    DataLossHeuristics.of(sizes.snapshot(), sizes.earlierIn(lineage), archived));
             if (continuity instanceof Continuity.RolledBack
                     && suspicions.stream().noneMatch(Suspicion::disputes)) {
                 suspicions.add(

@@ -3,7 +3,6 @@ package dev.quorate.backup.history;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.Suspicion;
-import dev.quorate.certs.VerifyingKey;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -49,9 +48,7 @@ public final class DataLossHeuristics {
 
     /// @param earlier all backups of the same lineage
     /// @param archived the last revision of the lineage archived before the snapshot started, or 0
-    /// @param trusted the key that must have signed an earlier backup
-    static List<Suspicion> of(
-            SnapshotStats taken, Collection<Backup> earlier, long archived, VerifyingKey trusted) {
+    static List<Suspicion> of(SnapshotStats taken, Collection<Backup> earlier, long archived) {
         var suspicions = new ArrayList<Suspicion>();
         if (taken.revision() < archived) {
             suspicions.add(
@@ -60,7 +57,7 @@ public final class DataLossHeuristics {
                             "the revision dropped from %d (archived) to %d"
                                     .formatted(archived, taken.revision())));
         }
-        newest(earlier, trusted)
+        newest(earlier)
                 .ifPresent(before -> {
                     var then = SnapshotStats.of(before);
                     if (taken.revision() < then.revision()) {
@@ -73,7 +70,7 @@ public final class DataLossHeuristics {
                                                         before.id(),
                                                         taken.revision())));
                     }
-                    if (taken.lostHalfOf(then) && !persistent(taken, then, earlier, trusted)) {
+                    if (taken.lostHalfOf(then) && !persistent(taken, then, earlier)) {
                         suspicions.add(
                                 new Suspicion(
                                         Suspicion.Cause.KEY_COUNT,
@@ -87,21 +84,18 @@ public final class DataLossHeuristics {
         return suspicions;
     }
 
-    static Optional<Manifest> newest(Collection<Backup> earlier, VerifyingKey trusted) {
+    static Optional<Manifest> newest(Collection<Backup> earlier) {
         return earlier.stream()
-                .filter(backup -> backup.selectable(trusted))
+                .filter(Backup::selectable)
                 .max(Comparator.comparing(Backup::id))
                 .map(Backup::manifest);
     }
 
     /// Returns whether a snapshot older than [#SUSPICION_PERIOD] already showed the same drop.
     private static boolean persistent(
-            SnapshotStats taken,
-            SnapshotStats then,
-            Collection<Backup> earlier,
-            VerifyingKey trusted) {
+            SnapshotStats taken, SnapshotStats then, Collection<Backup> earlier) {
         return earlier.stream()
-                .filter(backup -> backup.signatureStatus().isSignedBy(trusted))
+                .filter(Backup::trusted)
                 .map(backup -> SnapshotStats.of(backup.manifest()))
                 .filter(between -> between.takenAt().isAfter(then.takenAt()))
                 .filter(between -> between.lostHalfOf(then))

@@ -175,14 +175,13 @@ public final class EvidenceCollector {
             stored = Optional.empty();
             lineages = situation.lineages();
             inStore = log.newest(lineage).map(Entry::last).orElse(0L);
-            backups = repository.catalog();
+            backups = catalog();
         } else {
             var history =
                     new StoredHistory(
-                            repository.catalog(),
+                            catalog(),
                             log.catalogWithoutAuthChanges(),
-                            repository.lineages(key.verifyingKey()),
-                            key.verifyingKey());
+                            repository.lineages(key.verifyingKey()));
             stored = Optional.of(history);
             lineages = history.lineages();
             inStore =
@@ -243,6 +242,12 @@ public final class EvidenceCollector {
         return related;
     }
 
+    /// Lists the backups. A rotation may have replaced the repository's key while the caller waited
+    /// for the backup lock.
+    private Catalog catalog() throws IOException {
+        return repository.catalog().markedFor(key.verifyingKey());
+    }
+
     /// Compares a verified snapshot with the recorded states.
     ///
     /// @param fromMembers see [HistoryEvidence]
@@ -275,11 +280,7 @@ public final class EvidenceCollector {
                         takenAt, report.revision(), report.keysWithoutLease());
         var sizes =
                 new HistoryEvidence.Sizes(
-                        stats,
-                        earlier(),
-                        archived,
-                        key.verifyingKey(),
-                        replacedHistories(file, comparisons, sides));
+                        stats, earlier(), archived, replacedHistories(file, comparisons, sides));
         return new HistoryEvidence(
                 situation.lineage(),
                 lineages,
@@ -299,14 +300,14 @@ public final class EvidenceCollector {
     private List<LostHistory> replacedHistories(
             SnapshotFile file, List<Comparison> comparisons, List<StoredHistory> sides)
             throws IOException, InterruptedException {
-        VerifyingKey trusted = key.verifyingKey();
+
         List<Backup> eligible =
                 earlier().stream()
                         .filter(backup ->
                                 !lineages.minority(backup.lineage())
                                         && !lineages.abandoned(backup.lineage()))
                         .toList();
-        Optional<Manifest> latest = DataLossHeuristics.newest(eligible, trusted);
+        Optional<Manifest> latest = DataLossHeuristics.newest(eligible);
         if (latest.isEmpty()) {
             return historyElsewhere(file, comparisons).stream().toList();
         }
@@ -317,10 +318,10 @@ public final class EvidenceCollector {
             return List.of();
         }
         // The snapshot's lineage may have been opened since the listing.
-        Lineages listed = repository.lineages(trusted);
+        Lineages listed = repository.lineages(key.verifyingKey());
         var replaced = new ArrayList<LostHistory>();
         for (StoredHistory side : sides) {
-            Optional<Backup> newest = side.backups().latest(trusted);
+            Optional<Backup> newest = side.backups().latest();
             if (newest.isPresent()) {
                 replaced.add(historyOf(newest.get().manifest(), side, file, listed));
             }
@@ -329,7 +330,7 @@ public final class EvidenceCollector {
             var all =
                     stored.isPresent()
                             ? stored.get()
-                            : new StoredHistory(backups, log.catalog(), listed, trusted);
+                            : new StoredHistory(backups, log.catalog(), listed);
             replaced.addFirst(historyOf(latest.get(), Branches.of(all).main(), file, listed));
         }
         return replaced;

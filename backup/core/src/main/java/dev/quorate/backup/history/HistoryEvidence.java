@@ -7,7 +7,6 @@ import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
-import dev.quorate.certs.VerifyingKey;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -103,13 +102,11 @@ public record HistoryEvidence(
     ///
     /// @param earlier the backups of all lineages
     /// @param archived the last archived revision of this manager's lineage, or 0
-    /// @param trusted the key that must have signed an earlier backup
     /// @param replaced the lineages whose place the snapshot may take, the latest first
     public record Sizes(
             DataLossHeuristics.SnapshotStats snapshot,
             List<Backup> earlier,
             long archived,
-            VerifyingKey trusted,
             List<LostHistory> replaced) {
 
         public Sizes {
@@ -121,8 +118,7 @@ public record HistoryEvidence(
         Optional<Suspicion> lostHistory(Continuity continuity) {
             var suspicions = new ArrayList<Suspicion>();
             for (LostHistory history : replaced) {
-                Optional<Suspicion> lost =
-                        history.suspicion(continuity, snapshot.revision(), trusted);
+                Optional<Suspicion> lost = history.suspicion(continuity, snapshot.revision());
                 if (lost.isEmpty()) {
                     return Optional.empty();
                 }
@@ -137,7 +133,7 @@ public record HistoryEvidence(
 
         /// Returns the highest revision that this manager's lineage is known to have reached.
         long lastRevision(LineageId own) {
-            Optional<Manifest> newest = DataLossHeuristics.newest(earlierIn(own), trusted);
+            Optional<Manifest> newest = DataLossHeuristics.newest(earlierIn(own));
             return Math.max(archived, newest.map(Manifest::revision).orElse(0L));
         }
     }

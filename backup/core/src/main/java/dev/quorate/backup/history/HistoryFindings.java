@@ -65,7 +65,7 @@ public record HistoryFindings(
         }
 
         static Optional<Loss> of(StoredHistory history) {
-            Optional<Backup> newest = history.backups().afterLostHistory(history.trusted());
+            Optional<Backup> newest = history.backups().afterLostHistory();
             RecoveryWindow window = history.window();
             Optional<RecoveryWindow.Range> latest = window.latest();
             if (newest.isEmpty() || latest.isEmpty()) {

@@ -8,7 +8,6 @@ import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
-import dev.quorate.certs.VerifyingKey;
 
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -77,11 +76,11 @@ public record LostHistory(
                 .formatted(backedUp);
     }
 
-    Optional<Suspicion> suspicion(Continuity continuity, long revision, VerifyingKey trusted) {
-        if (!replaces(continuity, trusted) || isNamedRestore(continuity, revision)) {
+    Optional<Suspicion> suspicion(Continuity continuity, long revision) {
+        if (!replaces(continuity) || isNamedRestore(continuity, revision)) {
             return Optional.empty();
         }
-        Optional<Suspicion> earlier = earlierLoss(continuity, revision, trusted);
+        Optional<Suspicion> earlier = earlierLoss(continuity, revision);
         if (earlier.isPresent()) {
             return earlier;
         }
@@ -99,7 +98,7 @@ public record LostHistory(
 
     /// Returns whether `--latest` could move to the snapshot's lineage. It never moves to a
     /// minority, and a fork has continued this manager's backups.
-    private boolean replaces(Continuity continuity, VerifyingKey trusted) {
+    private boolean replaces(Continuity continuity) {
         LineageId lineage = continuity.lineage();
         if (continuity instanceof Continuity.Minority
                 || continuity instanceof Continuity.Forked
@@ -113,7 +112,7 @@ public record LostHistory(
                 lineages.manifest(lineage)
                         .filter(opened -> opened.forkedAs(LineageManifest.Fork.Kind.DIVERGED))
                         .isPresent();
-        return !diverged && backupsOf(lineage).noneMatch(backup -> backup.selectable(trusted));
+        return !diverged && backupsOf(lineage).noneMatch(Backup::selectable);
     }
 
     private boolean isNamedRestore(Continuity continuity, long revision) {
@@ -134,12 +133,11 @@ public record LostHistory(
     }
 
     /// Returns the suspicion of an earlier backup of the same data.
-    private Optional<Suspicion> earlierLoss(
-            Continuity continuity, long revision, VerifyingKey trusted) {
+    private Optional<Suspicion> earlierLoss(Continuity continuity, long revision) {
         if (continuity.opensLineage()) {
             return Optional.empty();
         }
-        Optional<Backup> own = backups.lastLoss(continuity.lineage(), trusted);
+        Optional<Backup> own = backups.lastLoss(continuity.lineage());
         if (own.isPresent()) {
             // After a restore with the same cluster ID, nothing may be left to contradict the
             // lineage.
@@ -148,7 +146,7 @@ public record LostHistory(
         }
         // An undo or a quorum recovery raises the revision too, but returns no earlier data.
         return restoredLineage(continuity)
-                .flatMap(origin -> backups.lastLoss(origin, trusted))
+                .flatMap(backups::lastLoss)
                 .flatMap(last -> last.manifest().loss());
     }
 

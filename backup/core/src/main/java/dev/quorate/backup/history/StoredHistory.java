@@ -28,14 +28,18 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /// The snapshots, segments and lineages of one cluster: all of them, or those of one [Branch].
-public record StoredHistory(
-        Catalog backups, LogCatalog log, Lineages lineages, VerifyingKey trusted) {
+public record StoredHistory(Catalog backups, LogCatalog log, Lineages lineages) {
     /// Lists a repository. The result may hold several branches; see [Branches].
+    ///
+    /// @param trusted the key for all three parts. It is not the repository's if only the store
+    ///   names it, or if the caller has waited for a rotation since it opened the repository.
     public static StoredHistory read(
             BackupRepository repository, ChangeLog log, VerifyingKey trusted) throws IOException {
         // A lineage is recorded before its objects, so it is listed after them.
         return new StoredHistory(
-                repository.catalog(), log.catalog(), repository.lineages(trusted), trusted);
+                repository.catalog().markedFor(trusted),
+                log.catalog(),
+                repository.lineages(trusted));
     }
 
     /// Returns the objects that this history lacks because the store did not return them.
@@ -69,12 +73,12 @@ public record StoredHistory(
     }
 
     public ArchiveEvidence evidence() {
-        return ArchiveEvidence.of(backups, log, trusted);
+        return ArchiveEvidence.of(backups, log);
     }
 
     /// Returns what can be restored from this history.
     public RecoveryWindow window() {
-        return RecoveryWindow.of(backups, log, lineages.manifests(), trusted);
+        return RecoveryWindow.of(backups, log, lineages.manifests());
     }
 
     /// Returns the losses that wait for an operator: the recorded ones, and revisions that are
@@ -140,7 +144,7 @@ public record StoredHistory(
     }
 
     public StoredHistory withMismatchAllowed(boolean allowed) {
-        return new StoredHistory(backups, log.withMismatchAllowed(allowed), lineages, trusted);
+        return new StoredHistory(backups, log.withMismatchAllowed(allowed), lineages);
     }
 
     /// Returns a copy in which a lineage has only some of its objects.
@@ -165,8 +169,7 @@ public record StoredHistory(
         return new StoredHistory(
                 backups.keeping(keptBackups),
                 log.withSegments(keptSegments).withAuthChanges(keptChanges),
-                lineages,
-                trusted);
+                lineages);
     }
 
     private static Set<String> writers(List<Backup> snapshots, List<LogCatalog.Entry> segments) {

@@ -13,7 +13,6 @@ import dev.quorate.backup.log.LogCatalog.Run;
 import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.log.segment.Segment;
-import dev.quorate.certs.VerifyingKey;
 
 import java.time.Instant;
 import java.util.ArrayList;
@@ -95,18 +94,14 @@ public record Timeline(List<LineageHistory> lineageHistories) {
     }
 
     /// @param manifests the lineage manifests, which record how each lineage started
-    /// @param trusted the key that snapshots must be signed with
     /// @param now an upper bound for the time of all changes
     public static Timeline of(
-            Catalog backups,
-            LogCatalog log,
-            List<LineageManifest> manifests,
-            VerifyingKey trusted,
-            Instant now) {
+            Catalog backups, LogCatalog log, List<LineageManifest> manifests, Instant now) {
+
         // A snapshot that has lost most of its keys is suspect, and also shows their deletion.
         var bases =
                 backups.backups().stream()
-                        .filter(backup -> backup.canBeBase(trusted) && !backup.lostHistory())
+                        .filter(backup -> backup.canBeBase() && !backup.lostHistory())
                         .toList();
         var runs = log.runs();
         var lineages = new TreeSet<LineageId>();

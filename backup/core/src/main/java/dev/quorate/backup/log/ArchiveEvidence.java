@@ -10,7 +10,6 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.LogCatalog.Run;
-import dev.quorate.certs.VerifyingKey;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -25,10 +24,10 @@ import java.util.TreeMap;
 ///
 /// @param snapshots the snapshots that count as evidence
 public record ArchiveEvidence(List<Manifest> snapshots, LogCatalog log) {
-    public static ArchiveEvidence of(Catalog backups, LogCatalog log, VerifyingKey trusted) {
+    public static ArchiveEvidence of(Catalog backups, LogCatalog log) {
         return new ArchiveEvidence(
                 backups.backups().stream()
-                        .filter(backup -> backup.signatureStatus().isSignedBy(trusted))
+                        .filter(Backup::trusted)
                         .filter(backup -> backup.hashMismatch().isEmpty())
                         .map(Backup::manifest)
                         .filter(manifest ->

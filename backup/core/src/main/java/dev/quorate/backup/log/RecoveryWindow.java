@@ -10,7 +10,6 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.log.LogCatalog.Run;
-import dev.quorate.certs.VerifyingKey;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -117,23 +116,21 @@ public record RecoveryWindow(
 
     /// Computes the window without the lineage records, so that [#unbroken] stays in one lineage.
     /// That is enough to plan a restore, or to find what the loss of an object would cost.
-    public static RecoveryWindow of(Catalog backups, LogCatalog log, VerifyingKey trusted) {
-        return of(backups, log, List.of(), trusted);
+    public static RecoveryWindow of(Catalog backups, LogCatalog log) {
+        return of(backups, log, List.of());
     }
 
     /// Returns the revisions that an operator can name; see [Backup#canBeBase].
     ///
     /// @param records say when each lineage began
-    /// @param trusted the key that must have signed a snapshot
     public static RecoveryWindow of(
-            Catalog backups, LogCatalog log, List<LineageManifest> records, VerifyingKey trusted) {
-        RecoveryWindow all = of(backups, log, records, backup -> backup.canBeBase(trusted));
+            Catalog backups, LogCatalog log, List<LineageManifest> records) {
+        RecoveryWindow all = of(backups, log, records, Backup::canBeBase);
         if (backups.backups().stream().noneMatch(Backup::awaitsAcceptance)) {
             return all;
         }
-        Optional<Range> latest =
-                of(backups, log, records, backup -> backup.selectable(trusted)).latest();
-        boolean undecided = !backups.undecided(trusted).isEmpty();
+        Optional<Range> latest = of(backups, log, records, Backup::selectable).latest();
+        boolean undecided = !backups.undecided().isEmpty();
         if (!undecided && latest.isPresent() && latest.get().endsLike(all.latest().orElseThrow())) {
             return all;
         }
@@ -145,9 +142,8 @@ public record RecoveryWindow(
     }
 
     /// Returns the revisions that need no suspect snapshot. Retention relies only on those.
-    public static RecoveryWindow ofSelectable(
-            Catalog backups, LogCatalog log, VerifyingKey trusted) {
-        return of(backups, log, List.of(), backup -> backup.selectable(trusted));
+    public static RecoveryWindow ofSelectable(Catalog backups, LogCatalog log) {
+        return of(backups, log, List.of(), Backup::selectable);
     }
 
     private static RecoveryWindow of(

@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
+import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.catalog.CatalogReader;
 import dev.quorate.backup.catalog.ClusterManifest;
@@ -170,7 +171,7 @@ record RepositoryOwnership(
             return;
         }
         var backups = new CatalogReader(store, layout, Optional.of(own), index).read().backups();
-        if (backups.stream().anyMatch(backup -> backup.signatureStatus().isSignedBy(own))) {
+        if (backups.stream().anyMatch(Backup::trusted)) {
             return;
         }
         var owners = backups.stream().map(backup -> backup.manifest().clusterUid()).toList();

@@ -103,7 +103,8 @@ public final class SnapshotReader {
         return reuse;
     }
 
-    /// Returns the newest other backup that has the same signer and no known problems.
+    /// Returns the newest other backup that has no known problems. If the repository trusts no key,
+    /// it must have the same signer.
     private Optional<BackupId> alternative(Manifest damaged) {
         try {
             var all = repository.catalog();
@@ -112,7 +113,7 @@ public final class SnapshotReader {
                     .findFirst()
                     .flatMap(backup ->
                             backup.signatureStatus() instanceof SignatureStatus.Signed(var own, _)
-                                    ? all.without(backup).latest(signer.orElse(own))
+                                    ? all.without(backup).markedFor(signer.orElse(own)).latest()
                                     : Optional.empty())
                     .map(Backup::id);
         } catch (IOException | OperatorException unavailable) {

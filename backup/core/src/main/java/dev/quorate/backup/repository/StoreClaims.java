@@ -190,10 +190,10 @@ public record StoreClaims(
                 catalog.unread().any()
                         || catalog.backups().stream()
                                 .anyMatch(backup ->
-                                        backup.signatureStatus().isSignedBy(trusted)
+                                        backup.trusted()
                                                 && backup.manifest().fencingToken().isPresent());
         List<String> recipients =
-                catalog.latest(trusted)
+                catalog.latest()
                         .flatMap(backup -> backup.manifest().encryption())
                         .map(Manifest.Encryption::recipients)
                         .orElse(List.of());
@@ -233,6 +233,7 @@ public record StoreClaims(
     }
 
     private Optional<FencingToken> newest(Stream<Stored> specs, List<Backup> backups) {
+        // A caller may have listed the backups with a key that has been replaced since.
         Stream<FencingToken> ofBackups =
                 backups.stream()
                         .filter(backup -> backup.signatureStatus().isSignedBy(trusted))

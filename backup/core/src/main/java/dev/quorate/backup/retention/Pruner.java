@@ -184,7 +184,7 @@ public final class Pruner {
         }
         List<Catalog.Orphan> orphans = oldOrphans(catalog, now);
 
-        RecoveryWindow before = RecoveryWindow.ofSelectable(catalog, segments, key.verifyingKey());
+        RecoveryWindow before = RecoveryWindow.ofSelectable(catalog, segments);
         RecoveryWindow after = after(catalog, segments, own, backupPlan, logPlan);
         var plan = new PrunePlan(backupPlan, own, logPlan, expiredGaps, orphans, before, after);
         requireWindow(plan, now);
@@ -193,7 +193,7 @@ public final class Pruner {
 
     private Map<RetentionCandidate, Backup> ownBackups(Catalog catalog) {
         return catalog.backups().stream()
-                .filter(backup -> backup.signatureStatus().isSignedBy(key.verifyingKey()))
+                .filter(Backup::trusted)
                 .collect(
                         Collectors.toMap(
                                 backup -> candidate(backup, catalog), Function.identity()));
@@ -239,7 +239,7 @@ public final class Pruner {
                     "an operator has chosen another branch of the backups than this manager's");
         }
         StoredHistory main = branches.main();
-        if (!main.backups().undecided(key.verifyingKey()).isEmpty()) {
+        if (!main.backups().undecided().isEmpty()) {
             throw ErrorCode.HISTORY_REPLACED.error(
                     "cannot prune: the cluster was restored or re-created outside Quorate, and"
                             + " neither the earlier nor the present data is chosen",
@@ -289,8 +289,7 @@ public final class Pruner {
                 left = left.without(backup);
             }
         }
-        return RecoveryWindow.ofSelectable(
-                left, segments.without(logPlan.removed()), key.verifyingKey());
+        return RecoveryWindow.ofSelectable(left, segments.without(logPlan.removed()));
     }
 
     /// Checks independently of the retention rules that the recovery window stays intact.

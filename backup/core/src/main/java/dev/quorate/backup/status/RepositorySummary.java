@@ -9,7 +9,6 @@ import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.LatestDrill;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.RecoveryWindow;
-import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -89,25 +88,24 @@ public record RepositorySummary(
             RecoveryWindow window,
             Catalog catalog,
             LogCatalog log,
-            VerifyingKey trusted,
             Optional<Duration> restore,
             Instant now,
             String store,
             Lineages lineages) {
         var newest =
                 catalog.backups().stream()
-                        .filter(backup -> backup.selectable(trusted))
+                        .filter(Backup::selectable)
                         .max(newestAt(now, backup -> backup.manifest().takenAt()));
         return new RepositorySummary(
                 FORMAT,
                 now,
                 newest.map(RepositorySummary::newest),
                 window,
-                snapshots(catalog, trusted),
-                levels(catalog, trusted),
-                storedBytes(catalog, log, trusted),
+                snapshots(catalog),
+                levels(catalog),
+                storedBytes(catalog, log),
                 restore.map(Duration::toMillis),
-                baseMissing(log, RecoveryWindow.ofSelectable(catalog, log, trusted)),
+                baseMissing(log, RecoveryWindow.ofSelectable(catalog, log)),
                 store,
                 Optional.of(lineages.manifests().stream().map(LineageManifest::lineage).toList()));
     }
@@ -140,22 +138,22 @@ public record RepositorySummary(
 
     /// Returns the size of the backups and the archive. Untrusted backups are left out, because
     /// they can state any size.
-    private static long storedBytes(Catalog catalog, LogCatalog log, VerifyingKey trusted) {
+    private static long storedBytes(Catalog catalog, LogCatalog log) {
         return catalog.backups().stream()
-                        .filter(backup -> backup.signatureStatus().isSignedBy(trusted))
+                        .filter(Backup::trusted)
                         .mapToLong(backup -> backup.manifest().stored().bytes())
                         .sum()
                 + log.segments().stream().mapToLong(entry -> entry.segment().objectBytes()).sum();
     }
 
-    private static List<LevelSummary> levels(Catalog catalog, VerifyingKey trusted) {
+    private static List<LevelSummary> levels(Catalog catalog) {
         var levels = new ArrayList<LevelSummary>();
         for (var level : VerificationLevel.values()) {
             var backups =
                     catalog.backups().stream()
                             .filter(backup ->
                                     level.verified()
-                                            && backup.selectable(trusted)
+                                            && backup.selectable()
                                             && backup.level().atLeast(level))
                             .toList();
             if (!backups.isEmpty()) {
@@ -184,9 +182,9 @@ public record RepositorySummary(
     }
 
     /// Lists the snapshots, without imported and untrusted backups, which can state any time.
-    private static List<Snapshot> snapshots(Catalog catalog, VerifyingKey trusted) {
+    private static List<Snapshot> snapshots(Catalog catalog) {
         return catalog.backups().stream()
-                .filter(backup -> backup.signatureStatus().isSignedBy(trusted))
+                .filter(Backup::trusted)
                 .filter(backup -> !backup.lineage().imported())
                 .map(RepositorySummary::snapshot)
                 .toList();

@@ -19,7 +19,6 @@ import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoreProtection;
-import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -92,17 +91,13 @@ public record StoreInventory(
         ///
         /// @param at when the listing began
         public StoreInventory compare(
-                BackupStore source,
-                Catalog catalog,
-                LogCatalog log,
-                VerifyingKey trusted,
-                Instant at)
+                BackupStore source, Catalog catalog, LogCatalog log, Instant at)
                 throws IOException {
             var layout = new RepositoryLayout(catalog.cluster());
             var objects = new ArrayList<String>();
             var newest = Optional.<Sample>empty();
             for (var backup : catalog.backups()) {
-                if (backup.complete() && backup.signatureStatus().isSignedBy(trusted)) {
+                if (backup.complete() && backup.trusted()) {
                     objects.add(backup.id().toString());
                     var data = layout.data(backup.manifest()).text();
                     newest = Optional.of(new Sample(data, backup.manifest().stored().bytes()));

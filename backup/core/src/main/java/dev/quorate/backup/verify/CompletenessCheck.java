@@ -7,20 +7,12 @@ import dev.quorate.backup.log.LogCatalog.Run;
 import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.verify.RepositoryCheck.LocalState;
-import dev.quorate.certs.VerifyingKey;
 
 import java.util.ArrayList;
 import java.util.List;
 
 /// Finds missing and unexpected objects in a repository, without checking their content.
-///
-/// @param trusted the key that must have signed each backup
-record CompletenessCheck(
-        Catalog backups,
-        LogCatalog log,
-        RecoveryWindow window,
-        LocalState known,
-        VerifyingKey trusted) {
+record CompletenessCheck(Catalog backups, LogCatalog log, RecoveryWindow window, LocalState known) {
     List<RepositoryProblem> problems() {
         var problems = new ArrayList<RepositoryProblem>();
         backups.unreadable().forEach(object -> problems.add(RepositoryProblem.of(object)));
@@ -167,9 +159,7 @@ record CompletenessCheck(
                 .filter(id -> !backups.unread().backups().contains(id))
                 .filter(id ->
                         backups.backups().stream()
-                                .noneMatch(at ->
-                                        at.id().equals(id)
-                                                && at.signatureStatus().isSignedBy(trusted)))
+                                .noneMatch(at -> at.id().equals(id) && at.trusted()))
                 .ifPresent(id ->
                         problems.add(
                                 new RepositoryProblem(

@@ -128,12 +128,12 @@ public final class RepositoryCheck {
     /// @param level the level for backups; see [BackupVerifier#verify]
     public VerificationReport run(int percent, VerificationLevel level)
             throws IOException, InterruptedException {
-        var stored = repository.catalog();
+        var stored = catalog();
         var catalog = stored.assumingComplete();
         var segments = log.catalog();
-        var window = RecoveryWindow.of(catalog, segments, trusted);
+        var window = RecoveryWindow.of(catalog, segments);
         var problems = new ArrayList<RepositoryProblem>();
-        var history = new StoredHistory(stored, segments, repository.lineages(trusted), trusted);
+        var history = new StoredHistory(stored, segments, repository.lineages(trusted));
         var unread = new UnreadObjects.Collector();
         unread.addAll(history.unread());
         var verdicts =
@@ -165,7 +165,7 @@ public final class RepositoryCheck {
         saveCorrupt(left.keySet(), entries, segments);
         saveCursor(due, percent);
         problems.addAll(0, ofBackups(verdicts, catalog, segments, window));
-        var completeness = new CompletenessCheck(catalog, segments, window, local, trusted);
+        var completeness = new CompletenessCheck(catalog, segments, window, local);
         problems.addAll(completeness.problems());
         problems.addAll(ofRecords(history, unread));
         problems.addAll(ofHistory(history, window));
@@ -174,7 +174,7 @@ public final class RepositoryCheck {
                 entries.size(),
                 verdicts.stream()
                                 .map(Verdict::backup)
-                                .filter(this::ours)
+                                .filter(Backup::trusted)
                                 .mapToLong(backup -> backup.manifest().stored().bytes())
                                 .sum()
                         + entries.stream().mapToLong(at -> at.segment().objectBytes()).sum(),
@@ -189,10 +189,10 @@ public final class RepositoryCheck {
     /// @throws UnreadableException if the store does not return it
     public VerificationReport one(Backup backup, VerificationLevel level)
             throws IOException, InterruptedException {
-        var stored = repository.catalog();
+        var stored = catalog();
         var catalog = stored.assumingComplete();
         var segments = log.catalog();
-        var window = RecoveryWindow.of(catalog, segments, trusted);
+        var window = RecoveryWindow.of(catalog, segments);
         var verdicts =
                 List.of(
                         verifier.with(log, segments)
@@ -224,7 +224,7 @@ public final class RepositoryCheck {
         var verdicts = new ArrayList<Verdict>();
         var own =
                 catalog.backups().stream()
-                        .filter(this::ours)
+                        .filter(Backup::trusted)
                         .sorted(Comparator.comparing(Backup::checkedAt))
                         .toList();
         VerificationSampler.checkShare(
@@ -241,15 +241,16 @@ public final class RepositoryCheck {
                     }
                 });
         for (var backup : catalog.backups()) {
-            if (!ours(backup)) {
+            if (!backup.trusted()) {
                 verdicts.add(checker.verify(backup, level, scratch, listener));
             }
         }
         return verdicts;
     }
 
-    private boolean ours(Backup backup) {
-        return backup.signatureStatus().isSignedBy(trusted);
+    /// Lists the backups. The repository has no key if only the store names the signer.
+    private Catalog catalog() throws IOException {
+        return repository.catalog().markedFor(trusted);
     }
 
     private List<Entry> inTurn(LogCatalog segments) throws IOException {
@@ -329,7 +330,7 @@ public final class RepositoryCheck {
         if (verdicts.stream().allMatch(Verdict::ok)) {
             return verdicts;
         }
-        var now = repository.catalog();
+        var now = catalog();
         var left = new ArrayList<Verdict>();
         for (var verdict : verdicts) {
             var manifest = verdict.backup().manifest();
@@ -345,7 +346,7 @@ public final class RepositoryCheck {
                 .anyMatch(later ->
                         later.lineage().equals(manifest.lineage())
                                 && later.manifest().revision() >= manifest.revision()
-                                && later.selectable(trusted));
+                                && later.selectable());
     }
 
     /// Drops the failures of segments that were merged or deleted by retention during the check.
@@ -373,7 +374,7 @@ public final class RepositoryCheck {
         listener.transferred(entry.segment().objectBytes());
         return problem.map(Problem::text)
                 .map(text -> {
-                    var left = RecoveryWindow.of(catalog, segments.without(entry), trusted);
+                    var left = RecoveryWindow.of(catalog, segments.without(entry));
                     return new RepositoryProblem(
                             entry.key().text(), text, window.lostIn(left, text));
                 });
@@ -386,9 +387,7 @@ public final class RepositoryCheck {
             verdict.problem()
                     .map(Problem::text)
                     .ifPresent(problem -> {
-                        var left =
-                                RecoveryWindow.of(
-                                        catalog.without(verdict.backup()), segments, trusted);
+                        var left = RecoveryWindow.of(catalog.without(verdict.backup()), segments);
                         findings.add(
                                 new RepositoryProblem(
                                         verdict.backup().id().toString(),
@@ -410,7 +409,7 @@ public final class RepositoryCheck {
                                         && entry.first() <= wrong.last()
                                         && entry.last() >= wrong.first())
                         .toList();
-        var left = RecoveryWindow.of(catalog, segments.without(entries), trusted);
+        var left = RecoveryWindow.of(catalog, segments.without(entries));
         var problem = String.join("; ", wrong.reasons());
         return new RepositoryProblem(
                 CompletenessCheck.place(wrong.lineage()), problem, window.lostIn(left, problem));
@@ -471,11 +470,10 @@ public final class RepositoryCheck {
     /// Recommends only a backup that every eligible branch has, so never that of a clone.
     private Optional<BackupId> good(Catalog stored, LogCatalog segments, List<Verdict> verdicts)
             throws IOException {
-        return Branches.of(
-                        new StoredHistory(stored, segments, repository.lineages(trusted), trusted))
+        return Branches.of(new StoredHistory(stored, segments, repository.lineages(trusted)))
                 .commonBackups()
                 .stream()
-                .filter(backup -> backup.selectable(trusted))
+                .filter(Backup::selectable)
                 .filter(backup ->
                         verdicts.stream()
                                 .filter(at -> !at.ok())

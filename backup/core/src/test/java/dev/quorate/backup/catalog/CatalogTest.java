@@ -44,18 +44,41 @@ class CatalogTest {
 
     @Test
     void latestNamesTheNewestBackupAndNeverAnOlderOrAnUntrustedOne() throws Exception {
-        var trusted = stored.key.verifyingKey();
-        assertThatThrownBy(() -> stored.catalog().find("latest", trusted))
-                .hasMessageContaining("not found");
+        assertThatThrownBy(() -> stored.catalog().find("latest")).hasMessageContaining("not found");
 
         stored.snapshot(NOON);
         var newest = stored.snapshot(NOON.plusSeconds(60));
-        assertThat(stored.catalog().find("latest", trusted).id()).isEqualTo(newest.id());
         assertThat(stored.catalog().find("latest").id()).isEqualTo(newest.id());
+        assertThat(stored.backups.catalog().find("latest").id()).isEqualTo(newest.id());
 
         var forged = stored.snapshot(NOON.plusSeconds(120), SigningKey.create());
-        assertThatThrownBy(() -> stored.catalog().find("latest", trusted))
+        assertThatThrownBy(() -> stored.catalog().find("latest"))
                 .hasMessageContaining("cannot use 'latest': the newest backup, " + forged.id());
+    }
+
+    @Test
+    void trustsOnlyTheBackupsOfTheKeyThatItWasReadWith() throws Exception {
+        var other = SigningKey.create();
+        var own = stored.snapshot(NOON);
+        var foreign = stored.snapshot(NOON.plusSeconds(60), other);
+
+        Catalog catalog = stored.backups.trusting(stored.key.verifyingKey()).catalog();
+
+        assertThat(catalog.backups()).extracting(Backup::trusted).containsExactly(true, false);
+        assertThat(catalog.latest()).map(Backup::manifest).contains(own);
+        Catalog ofOther = catalog.markedFor(other.verifyingKey());
+        assertThat(ofOther.backups()).extracting(Backup::trusted).containsExactly(false, true);
+        assertThat(ofOther.latest()).map(Backup::manifest).contains(foreign);
+    }
+
+    @Test
+    void trustsNoBackupWithoutAKey() throws Exception {
+        stored.snapshot(NOON);
+
+        Catalog catalog = stored.backups.catalog();
+
+        assertThat(catalog.backups()).extracting(Backup::trusted).containsExactly(false);
+        assertThat(catalog.latest()).isEmpty();
     }
 
     @Test
@@ -100,8 +123,8 @@ class CatalogTest {
         var listed = stored.catalog().backups().getFirst();
 
         assertThat(listed.signatureStatus()).isInstanceOf(SignatureStatus.Invalid.class);
-        assertThat(listed.selectable(stored.key.verifyingKey())).isFalse();
-        assertThat(stored.catalog().latest(stored.key.verifyingKey())).isEmpty();
+        assertThat(listed.selectable()).isFalse();
+        assertThat(stored.catalog().latest()).isEmpty();
     }
 
     @Test
@@ -115,7 +138,7 @@ class CatalogTest {
         var listed = stored.catalog().backups().getFirst();
 
         assertThat(listed.signatureStatus()).isEqualTo(new SignatureStatus.Unsigned());
-        assertThat(listed.selectable(stored.key.verifyingKey())).isFalse();
+        assertThat(listed.selectable()).isFalse();
     }
 
     @Test
@@ -130,14 +153,11 @@ class CatalogTest {
         var catalog = stored.catalog();
 
         assertThat(catalog.backups()).hasSize(2);
-        for (var newest :
-                List.of(
-                        catalog.latest(stored.key.verifyingKey()),
-                        catalog.newest(stored.key.verifyingKey()))) {
+        for (var newest : List.of(catalog.latest(), catalog.newest())) {
             assertThat(newest).get().extracting(Backup::manifest).isEqualTo(own);
         }
         var others = catalog.without(catalog.backups().getFirst());
-        assertThat(others.newest(stored.key.verifyingKey())).isPresent();
+        assertThat(others.newest()).isPresent();
     }
 
     @ParameterizedTest

@@ -202,7 +202,8 @@ class RepositoryCopyTest {
     }
 
     private RecoveryWindow window() throws IOException {
-        return RecoveryWindow.of(backups().catalog(), log().catalog(), source.key.verifyingKey());
+        return RecoveryWindow.of(
+                backups().catalog().markedFor(source.key.verifyingKey()), log().catalog());
     }
 
     /// Keeps the snapshot of the fixture's time and all later ones, and the segments after them.
@@ -611,7 +612,7 @@ class RepositoryCopyTest {
         var _ = copy(source.store, target, next);
 
         var trusted = backups().successions().trust(List.of(next.verifyingKey().fingerprint()));
-        assertThat(backups().catalog().latest(trusted.orElseThrow())).isPresent();
+        assertThat(backups().catalog().markedFor(trusted.orElseThrow()).latest()).isPresent();
     }
 
     @Test

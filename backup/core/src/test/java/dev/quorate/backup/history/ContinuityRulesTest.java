@@ -18,7 +18,6 @@ import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.format.PublishedDigest;
-import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.history.Continuity.ArchiveWrong;
 import dev.quorate.backup.history.Continuity.Continues;
@@ -174,17 +173,9 @@ class ContinuityRulesTest {
         Given sized(long revision, long keys) {
             Manifest earlier =
                     DataLossHeuristicsTest.manifest(new SnapshotStats(NOW, 20, 100), List.of());
-            var backup =
-                    new Backup(
-                            earlier,
-                            new SignatureStatus.Signed(KEY.verifyingKey()),
-                            Optional.empty(),
-                            false);
+            var backup = new Backup(earlier, KEY.verifyingKey(), Optional.empty(), false);
             var stats = new SnapshotStats(NOW.plusSeconds(60), revision, keys);
-            sizes =
-                    Optional.of(
-                            new HistoryEvidence.Sizes(
-                                    stats, List.of(backup), 0, KEY.verifyingKey(), List.of()));
+            sizes = Optional.of(new HistoryEvidence.Sizes(stats, List.of(backup), 0, List.of()));
             lineage = earlier.lineage();
             return this;
         }

@@ -7,7 +7,6 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
-import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.history.DataLossHeuristics.SnapshotStats;
 import dev.quorate.certs.SigningKey;
@@ -38,13 +37,10 @@ public class DataLossHeuristicsTest {
     private Backup take(Duration at, long revision, long keys, long archived) {
         var figures = new SnapshotStats(START.plus(at), revision, keys);
 
-        var suspicions = DataLossHeuristics.of(figures, taken, archived, KEY.verifyingKey());
+        var suspicions = DataLossHeuristics.of(figures, taken, archived);
         var backup =
                 new Backup(
-                        manifest(figures, suspicions),
-                        new SignatureStatus.Signed(KEY.verifyingKey()),
-                        Optional.empty(),
-                        false);
+                        manifest(figures, suspicions), KEY.verifyingKey(), Optional.empty(), false);
         taken.add(backup);
         return backup;
     }
@@ -121,12 +117,7 @@ public class DataLossHeuristicsTest {
     @Test
     void backupWithoutTheCountIsNotCompared() {
         Manifest old = manifest(new SnapshotStats(START, 1_000, Optional.empty()), List.of());
-        taken.add(
-                new Backup(
-                        old,
-                        new SignatureStatus.Signed(KEY.verifyingKey()),
-                        Optional.empty(),
-                        false));
+        taken.add(new Backup(old, KEY.verifyingKey(), Optional.empty(), false));
 
         assertThat(take(Duration.ofHours(1), 1_100, 100).suspect()).isFalse();
         assertThat(take(Duration.ofHours(2), 1_200, 20).suspect()).isTrue();

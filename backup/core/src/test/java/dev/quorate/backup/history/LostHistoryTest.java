@@ -14,7 +14,6 @@ import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
-import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.spec.value.Incarnation;
@@ -48,7 +47,7 @@ class LostHistoryTest {
                 new DataLossHeuristics.SnapshotStats(
                         Instant.EPOCH.plusSeconds(backups.size()), revision, 250);
         Manifest manifest = DataLossHeuristicsTest.manifest(lineage, stats, suspicions);
-        backups.add(new Backup(manifest, new SignatureStatus.Signed(KEY), Optional.empty(), false));
+        backups.add(new Backup(manifest, KEY, Optional.empty(), false));
         return manifest;
     }
 
@@ -60,7 +59,15 @@ class LostHistoryTest {
     }
 
     private Catalog catalog() {
-        return new Catalog("dev", backups, List.of(), List.of(), UnreadObjects.NONE, List.of());
+        return new Catalog(
+                        "dev",
+                        Optional.empty(),
+                        backups,
+                        List.of(),
+                        List.of(),
+                        UnreadObjects.NONE,
+                        List.of())
+                .markedFor(KEY);
     }
 
     /// Stores a snapshot that shares either all of the backups or nothing with them.
@@ -78,7 +85,7 @@ class LostHistoryTest {
                                 restoredRevision,
                                 catalog(),
                                 Lineages.of(opened, List.of()))
-                        .suspicion(continuity, revision, KEY);
+                        .suspicion(continuity, revision);
         LineageId lineage =
                 continuity.opensLineage()
                         ? Lineages.successor(continuity.lineage())
@@ -148,13 +155,13 @@ class LostHistoryTest {
     void freshInstallationDecidesNoEarlierRollbackButARestoreDoes() {
         take(new Continuity.Continues(SAME_ID), 900, Agreement.DIFFERENT, Agreement.EQUAL);
         take(OTHER_ID, 5, Agreement.DIFFERENT);
-        assertThat(catalog().undecided(KEY)).containsExactly(SAME_ID);
+        assertThat(catalog().undecided()).containsExactly(SAME_ID);
 
         restoreFrom(REAL);
 
         assertThat(take(RESTORED, END + REVISION_BUMP, Agreement.NOT_COMPARABLE))
                 .isEqualTo(Outcome.LATEST);
-        assertThat(catalog().undecided(KEY)).isEmpty();
+        assertThat(catalog().undecided()).isEmpty();
     }
 
     @Test

@@ -9,7 +9,6 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
-import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.segment.ActiveSegment;
@@ -183,7 +182,7 @@ final class TestArchive {
                         new Manifest.Keyspace(
                                 PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")),
                         Optional.empty()),
-                new SignatureStatus.Signed(KEY.verifyingKey()),
+                KEY.verifyingKey(),
                 Optional.empty(),
                 false);
     }
@@ -191,15 +190,16 @@ final class TestArchive {
     Timeline timeline(List<LineageManifest> cards, Backup... snapshots) throws IOException {
         return Timeline.of(
                 new Catalog(
-                        "dev",
-                        List.of(snapshots),
-                        List.of(),
-                        List.of(),
-                        UnreadObjects.NONE,
-                        List.of()),
+                                "dev",
+                                Optional.empty(),
+                                List.of(snapshots),
+                                List.of(),
+                                List.of(),
+                                UnreadObjects.NONE,
+                                List.of())
+                        .markedFor(KEY.verifyingKey()),
                 log.catalog(),
                 cards,
-                KEY.verifyingKey(),
                 NOW);
     }
 

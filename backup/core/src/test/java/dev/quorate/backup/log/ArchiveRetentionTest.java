@@ -261,9 +261,7 @@ class ArchiveRetentionTest {
 
         assertThat(retention.plan().nothingToDo()).isTrue();
         assertThat(stored.find(newest).level()).isEqualTo(VerificationLevel.CORRUPT);
-        assertThat(stored.catalog().latest(stored.key.verifyingKey()))
-                .map(Backup::manifest)
-                .contains(base);
+        assertThat(stored.catalog().latest()).map(Backup::manifest).contains(base);
     }
 
     /// For example, an operator moved the object and put it back.

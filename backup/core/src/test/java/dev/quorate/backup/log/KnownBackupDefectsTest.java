@@ -183,7 +183,11 @@ class KnownBackupDefectsTest {
                 Stores.openOrCreate(
                         new StoreAddress.Directory(root.resolve("empty")), StoreSettings.DEFAULT);
 
-        assertThat(BackupRepository.open(empty, "prod").catalog().latest(stored.key.verifyingKey()))
+        assertThat(
+                        BackupRepository.open(empty, "prod")
+                                .catalog()
+                                .markedFor(stored.key.verifyingKey())
+                                .latest())
                 .isEmpty();
         assertThatThrownBy(() ->
                         BackupRepository.open(

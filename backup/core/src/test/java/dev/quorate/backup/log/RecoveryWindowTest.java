@@ -11,7 +11,6 @@ import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.RevisionRange;
-import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.RecoveryWindow.Interruption;
 import dev.quorate.certs.SigningKey;
@@ -142,16 +141,22 @@ class RecoveryWindowTest {
                         new Manifest.Keyspace(
                                 PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")),
                         Optional.empty());
-        backups.add(
-                new Backup(manifest, new SignatureStatus.Signed(OURS), Optional.empty(), false));
+        backups.add(new Backup(manifest, OURS, Optional.empty(), false));
     }
 
     private RecoveryWindow window() {
         return RecoveryWindow.of(
-                new Catalog("dev", backups, List.of(), List.of(), UnreadObjects.NONE, List.of()),
+                new Catalog(
+                                "dev",
+                                Optional.empty(),
+                                backups,
+                                List.of(),
+                                List.of(),
+                                UnreadObjects.NONE,
+                                List.of())
+                        .markedFor(OURS),
                 new LogCatalog(
                         "dev", List.of(), gaps, List.of(), List.of(), false, UnreadObjects.NONE),
-                records,
-                OURS);
+                records);
     }
 }

@@ -93,7 +93,8 @@ class BackupRepositoryTest {
 
         assertThat(listed).hasSize(1);
         assertThat(listed.getFirst().manifest()).isEqualTo(manifest);
-        assertThat(listed.getFirst().selectable(key.verifyingKey())).isTrue();
+        assertThat(backups.trusting(key.verifyingKey()).catalog().backups().getFirst().selectable())
+                .isTrue();
         assertThat(listed.getFirst().level()).isEqualTo(VerificationLevel.STRUCTURE);
     }
 
@@ -432,7 +433,7 @@ class BackupRepositoryTest {
                 key);
         assertThat(backups.catalog().backups().getFirst().level())
                 .isEqualTo(VerificationLevel.CORRUPT);
-        assertThat(backups.catalog().latest(key.verifyingKey())).isEmpty();
+        assertThat(backups.trusting(key.verifyingKey()).catalog().latest()).isEmpty();
     }
 
     @Test

@@ -314,9 +314,7 @@ final class CompleteRepository {
     StoreInventory scan(BackupRepository repository, BackupStore shown) throws IOException {
         var baseline = StoreInventory.Baseline.read(state, "store");
         var stored = read(repository);
-        var inventory =
-                baseline.compare(
-                        shown, stored.backups(), stored.log(), key.verifyingKey(), Instant.now());
+        var inventory = baseline.compare(shown, stored.backups(), stored.log(), Instant.now());
         inventory.write(state);
         return inventory;
     }

@@ -196,12 +196,12 @@ class SuccessionsTest {
                                 new RepositoryLayout(CLUSTER)
                                         .endorsement(second.verifyingKey(), 0)
                                         .text()));
-        assertThat(stored.catalog().latest(trust(second))).isEmpty();
+        assertThat(stored.catalog().markedFor(trust(second)).latest()).isEmpty();
 
         recordOwner(second);
 
         assertThat(record(first)).exists();
-        assertThat(stored.catalog().latest(trust(second))).isPresent();
+        assertThat(stored.catalog().markedFor(trust(second)).latest()).isPresent();
     }
 
     /// Either would keep a real successor from storing its record, so neither may be ignored.
@@ -270,7 +270,8 @@ class SuccessionsTest {
     }
 
     private long lastRevision(VerifyingKey trusted) throws IOException {
-        return RecoveryWindow.of(stored.catalog(), stored.backups.log(trusted).catalog(), trusted)
+        return RecoveryWindow.of(
+                        stored.catalog().markedFor(trusted), stored.backups.log(trusted).catalog())
                 .newest()
                 .getFirst()
                 .last();

@@ -151,9 +151,9 @@ class UnreadableObjectsTest {
         var history = stored.read(repository);
         assertThat(history.unread().any()).isFalse();
         assertThat(history.lineages().manifests()).hasSize(1);
-        assertThat(repository.log(history.trusted()).newest(GoldenBackup.LINEAGE, true))
+        assertThat(repository.log(stored.key.verifyingKey()).newest(GoldenBackup.LINEAGE, true))
                 .isEqualTo(history.log().newest());
-        assertThat(repository.clusterManifest(history.trusted())).isPresent();
+        assertThat(repository.clusterManifest(stored.key.verifyingKey())).isPresent();
     }
 
     @Test

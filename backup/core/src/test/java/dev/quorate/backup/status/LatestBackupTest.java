@@ -29,6 +29,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /// Tests the local record of the last backup and of the last backup that is not suspect.
@@ -94,20 +95,29 @@ class LatestBackupTest {
         LatestBackup.write(state, manifest, VerificationLevel.STRUCTURE, Duration.ZERO, STORE, "x");
         VerifyingKey key = SigningKey.create().verifyingKey();
         var accepted =
-                new Backup(manifest, new SignatureStatus.Signed(key), List.of(), false, true, true);
+                new Backup(
+                        manifest,
+                        new SignatureStatus.Signed(key),
+                        true,
+                        List.of(),
+                        false,
+                        true,
+                        true);
 
         LatestBackup.update(
                 state,
                 new Catalog(
-                        "dev",
-                        List.of(accepted),
-                        List.of(),
-                        List.of(),
-                        UnreadObjects.NONE,
-                        List.of()));
+                                "dev",
+                                Optional.empty(),
+                                List.of(accepted),
+                                List.of(),
+                                List.of(),
+                                UnreadObjects.NONE,
+                                List.of())
+                        .markedFor(key));
 
         boolean ended = cause == Suspicion.Cause.KEY_COUNT || cause == Suspicion.Cause.HISTORY_LOST;
-        assertThat(accepted.canBeBase(key)).isEqualTo(ended);
+        assertThat(accepted.canBeBase()).isEqualTo(ended);
         assertThat(LatestBackup.read(state).orElseThrow().selectable().isPresent())
                 .isEqualTo(ended);
     }

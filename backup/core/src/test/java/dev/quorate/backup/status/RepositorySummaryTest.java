@@ -56,18 +56,21 @@ class RepositorySummaryTest {
 
     private static Backup backup(SigningKey signer, VerificationRecord... verifications) {
         var signing = new SignatureStatus.Signed(signer.verifyingKey());
-        return new Backup(MANIFEST, signing, List.of(verifications), false, true, false);
+        return new Backup(
+                MANIFEST, signing, signer == OURS, List.of(verifications), false, true, false);
     }
 
     private static RepositorySummary summary(Backup... backups) {
         var catalog =
                 new Catalog(
-                        "dev",
-                        List.of(backups),
-                        List.of(),
-                        List.of(),
-                        UnreadObjects.NONE,
-                        List.of());
+                                "dev",
+                                Optional.empty(),
+                                List.of(backups),
+                                List.of(),
+                                List.of(),
+                                UnreadObjects.NONE,
+                                List.of())
+                        .markedFor(OURS.verifyingKey());
         var log =
                 new LogCatalog(
                         "dev",
@@ -78,10 +81,9 @@ class RepositorySummaryTest {
                         false,
                         UnreadObjects.NONE);
         return RepositorySummary.of(
-                RecoveryWindow.of(catalog, log, OURS.verifyingKey()),
+                RecoveryWindow.of(catalog, log),
                 catalog,
                 log,
-                OURS.verifyingKey(),
                 Optional.empty(),
                 day(99),
                 "file:///store",
@@ -113,7 +115,7 @@ class RepositorySummaryTest {
     void backupDatedInFutureIsNotNewest() {
         var later = DataLossHeuristicsTest.manifest(new SnapshotStats(day(200), 90, 10), List.of());
         var signing = new SignatureStatus.Signed(OURS.verifyingKey());
-        var ahead = new Backup(later, signing, List.of(), false, true, false);
+        var ahead = new Backup(later, signing, true, List.of(), false, true, false);
 
         assertThat(summary(ahead, backup(OURS)).newest())
                 .get()

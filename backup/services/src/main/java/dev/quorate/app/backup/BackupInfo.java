@@ -74,8 +74,7 @@ public record BackupInfo(
         var signer =
                 switch (backup.signatureStatus()) {
                     case SignatureStatus.Signed _ when !scope.verified() -> "unverified";
-                    case SignatureStatus.Signed signed ->
-                            signed.isSignedBy(scope.requireTrust()) ? OWN : "other";
+                    case SignatureStatus.Signed _ -> backup.trusted() ? OWN : "other";
                     case SignatureStatus.Unsigned _ -> "none";
                     case SignatureStatus.Invalid _ -> "forged";
                 };
@@ -113,9 +112,7 @@ public record BackupInfo(
                 new Signature(
                         signer,
                         backup.signatureStatus() instanceof SignatureStatus.Signed(var key, _)
-                                        && scope.trustedKey()
-                                                .filter(backup.signatureStatus()::isSignedBy)
-                                                .isPresent()
+                                        && signer.equals(OWN)
                                 ? Optional.of(key.fingerprint())
                                 : Optional.empty()),
                 backup.suspicions().stream().map(Suspicion::message).toList(),

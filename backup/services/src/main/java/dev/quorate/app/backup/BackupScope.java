@@ -306,8 +306,14 @@ public sealed class BackupScope implements AutoCloseable {
         return owner;
     }
 
+    /// Lists the backups. None is trusted unless the signer is [#verified].
     public Catalog catalog() throws IOException {
         return repository.catalog();
+    }
+
+    /// Lists the backups, marked for [#requireSigner], for results that may be unverified.
+    public Catalog catalogOfSigner() throws IOException {
+        return verified ? catalog() : catalog().markedFor(requireSigner());
     }
 
     /// Returns whether the backups have several lineages. Otherwise, output need not name one.
@@ -317,7 +323,7 @@ public sealed class BackupScope implements AutoCloseable {
 
     /// Returns the backup with this ID or ID prefix; see [Catalog#find].
     public Backup find(String id) throws IOException {
-        return signer.isPresent() ? catalog().find(id, signer.get()) : catalog().find(id);
+        return signer.isPresent() ? catalogOfSigner().find(id) : catalog().find(id);
     }
 
     /// Returns the newest data that this manager wrote to the configured store. Nothing is known
@@ -400,11 +406,8 @@ public sealed class BackupScope implements AutoCloseable {
         var catalog = branch.log().withoutMismatches();
         var timeline =
                 Timeline.of(
-                        branch.backups(),
-                        catalog,
-                        branch.lineages().manifests(),
-                        branch.trusted(),
-                        Instant.now());
+                        branch.backups(), catalog, branch.lineages().manifests(), Instant.now());
+
         return new KeyHistory(repository, log(), catalog, timeline, scratch(), listener);
     }
 
@@ -436,8 +439,8 @@ public sealed class BackupScope implements AutoCloseable {
 
     /// Returns the recipients of the newest trusted backup, for a cluster whose spec is unknown.
     public List<String> newestRecipients() throws IOException {
-        return catalog()
-                .latest(requireSigner())
+        return catalogOfSigner()
+                .latest()
                 .flatMap(backup -> backup.manifest().encryption())
                 .map(Manifest.Encryption::recipients)
                 .orElse(List.of());

@@ -26,7 +26,6 @@ import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RetentionHold;
 import dev.quorate.backup.format.LineageOrigin;
-import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.history.Branches;
 import dev.quorate.backup.history.CurrentLineage;
 import dev.quorate.backup.history.HistoryFindings;
@@ -140,8 +139,13 @@ public final class BackupService {
                     new SnapshotBackup(
                             cluster, scope.repository(), BuildVersion.read(), clock, transfer);
             var captured = options.apply(snapshot).run(lock, scope.address());
-            var signature = new SignatureStatus.Signed(scope.requireTrust());
-            var backup = new Backup(captured.manifest(), signature, captured.verification(), false);
+
+            var backup =
+                    new Backup(
+                            captured.manifest(),
+                            scope.requireTrust(),
+                            captured.verification(),
+                            false);
             var caveats = new ArrayList<>(scope.store().capabilities().warnings());
             HistoryLedger.current(cluster.state())
                     .flatMap(CurrentLineage::unverified)
@@ -191,7 +195,7 @@ public final class BackupService {
 
     /// Returns the newest backup that is verified, trusted and not suspect.
     public Optional<Backup> latestGood() throws IOException {
-        return scope.catalog().latest(scope.requireTrust());
+        return scope.catalog().latest();
     }
 
     public static void warnOfPlaintextUpload(BackupScope scope, ProgressListener progress)
@@ -354,7 +358,7 @@ public final class BackupService {
             return new Restorable(
                     WindowInfo.of(branches, scope.ownLineage(), clock.instant()),
                     main.openGaps(clock.instant()),
-                    main.backups().awaitingAcceptance(main.trusted()));
+                    main.backups().awaitingAcceptance());
         }
     }
 

@@ -95,8 +95,8 @@ public final class VerifyService {
     }
 
     private Backup newest() throws IOException {
-        var catalog = scope.catalog();
-        var newest = catalog.newest(scope.requireSigner());
+        var catalog = scope.catalogOfSigner();
+        var newest = catalog.newest();
         if (catalog.unread().backups().stream()
                 .anyMatch(id -> newest.isEmpty() || id.compareTo(newest.get().id()) > 0)) {
             throw catalog.unread().error("cannot verify the newest backup");
@@ -114,10 +114,10 @@ public final class VerifyService {
                             .filter(entry -> !log.decryptable(entry))
                             .count();
             if (scope.identities().any()) {
-                var key = scope.requireSigner();
+
                 requireAnyDecryptable(
-                        scope.catalog().backups().stream()
-                                .filter(backup -> backup.signatureStatus().isSignedBy(key))
+                        scope.catalogOfSigner().backups().stream()
+                                .filter(Backup::trusted)
                                 .toList());
                 if (closed > 0) {
                     progress.warning(

@@ -51,7 +51,7 @@ public final class BackupListCommand extends RepositoryCommand {
                                 + " no manifest: a backup is in progress or was interrupted.");
             }
             warnOf(catalog.unread());
-            Optional<Backup> suspect = scope.trustedKey().flatMap(catalog::awaitingAcceptance);
+            Optional<Backup> suspect = catalog.awaitingAcceptance();
             if (suspect.isPresent()) {
                 suggestAcceptance(scope, suspect.get());
             }

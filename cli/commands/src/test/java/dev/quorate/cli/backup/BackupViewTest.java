@@ -47,6 +47,7 @@ class BackupViewTest {
                 new Backup(
                         DrillServiceTest.BASE,
                         new SignatureStatus.Unsigned(),
+                        false,
                         List.of(
                                 verification(level, Optional.of(evidence), SPRING),
                                 verification(

@@ -28,10 +28,10 @@ final class EarlierRuns {
     private EarlierRuns() {}
 
     static void record(AdoptedCluster cluster, ClusterStore store) throws IOException {
-        var key = cluster.pki().signer().verifyingKey();
+
         var records = new ScheduleRecords(cluster.state());
         var catalog = store.repository().catalog();
-        var backups = catalog.backups().stream().filter(backup -> backup.selectable(key)).toList();
+        var backups = catalog.backups().stream().filter(Backup::selectable).toList();
         var taken = backups.stream().map(backup -> backup.manifest().takenAt()).sorted().toList();
         if (taken.isEmpty()) {
             // Without an archiver, nothing else takes the first snapshot.
@@ -52,10 +52,10 @@ final class EarlierRuns {
     /// For a single run, whose predecessor has taken the last backup and then run all due jobs. A
     /// suspect backup counts too, because retention would otherwise be due at every run.
     static void recordAtLastBackup(AdoptedCluster cluster, ClusterStore store) throws IOException {
-        var key = cluster.pki().signer().verifyingKey();
+
         Optional<Instant> last =
                 store.repository().catalog().backups().stream()
-                        .filter(backup -> backup.signatureStatus().isSignedBy(key))
+                        .filter(Backup::trusted)
                         .map(backup -> backup.manifest().takenAt())
                         .max(Comparator.naturalOrder());
         if (last.isPresent()) {

@@ -15,7 +15,6 @@ import dev.quorate.backup.schedule.Job.Outcome;
 import dev.quorate.backup.schedule.Job.Task;
 import dev.quorate.backup.schedule.JobRun;
 import dev.quorate.backup.store.StoreOpener;
-import dev.quorate.manager.control.Cluster;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -33,7 +32,7 @@ record SnapshotJob(StoreOpener stores, InstantSource clock) implements Job {
         try (var opened = ClusterStore.open(stores, cluster)) {
             var finished =
                     task.interruptedAt().isPresent()
-                            ? takenSince(opened, cluster, task.interruptedAt().get())
+                            ? takenSince(opened, task.interruptedAt().get())
                             : Optional.<Backup>empty();
             if (finished.isPresent()) {
                 return Outcome.succeeded(
@@ -95,12 +94,12 @@ record SnapshotJob(StoreOpener stores, InstantSource clock) implements Job {
     }
 
     /// Returns the backup that an interrupted attempt had already completed, if any.
-    private static Optional<Backup> takenSince(ClusterStore opened, Cluster cluster, Instant since)
+    private static Optional<Backup> takenSince(ClusterStore opened, Instant since)
             throws IOException {
-        var key = cluster.pki().signer().verifyingKey();
+
         return opened.repository().catalog().backups().stream()
                 .filter(backup ->
-                        backup.selectable(key) && !backup.manifest().takenAt().isBefore(since))
+                        backup.selectable() && !backup.manifest().takenAt().isBefore(since))
                 .max(Comparator.comparing(Backup::id));
     }
 }

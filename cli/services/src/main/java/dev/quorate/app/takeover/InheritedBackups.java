@@ -128,7 +128,7 @@ public record InheritedBackups(
         return repository
                 .trusting(trusted)
                 .catalog()
-                .latest(trusted)
+                .latest()
                 .filter(backup -> backup.manifest().encryption().isPresent())
                 .isPresent();
     }

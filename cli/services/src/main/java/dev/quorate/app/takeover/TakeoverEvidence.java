@@ -89,8 +89,7 @@ record TakeoverEvidence(
         Optional<Backup> newest =
                 repository.catalog().backups().stream()
                         .filter(backup ->
-                                backup.selectable(key)
-                                        && !backup.manifest().clusterUid().equals(uid))
+                                backup.selectable() && !backup.manifest().clusterUid().equals(uid))
                         .max(Comparator.comparing(Backup::id));
         if (newest.isEmpty()) {
             return this;

@@ -13,7 +13,6 @@ import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.RevisionRange;
-import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.LatestDrill;
 import dev.quorate.backup.log.LogCatalog;
@@ -79,30 +78,27 @@ class BackupResultsTest {
                         new Manifest.Keyspace(
                                 PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")),
                         Optional.empty());
-        return new Backup(
-                manifest,
-                new SignatureStatus.Signed(signer.verifyingKey()),
-                Optional.empty(),
-                false);
+        return new Backup(manifest, signer.verifyingKey(), Optional.empty(), false);
     }
 
     private static RepositorySummary listing(List<Gap> gaps, Backup... backups) {
         var catalog =
                 new Catalog(
-                        "dev",
-                        List.of(backups),
-                        List.of(),
-                        List.of(),
-                        UnreadObjects.NONE,
-                        List.of());
+                                "dev",
+                                Optional.empty(),
+                                List.of(backups),
+                                List.of(),
+                                List.of(),
+                                UnreadObjects.NONE,
+                                List.of())
+                        .markedFor(OURS.verifyingKey());
         var log =
                 new LogCatalog(
                         "dev", List.of(), gaps, List.of(), List.of(), false, UnreadObjects.NONE);
         return RepositorySummary.of(
-                RecoveryWindow.of(catalog, log, OURS.verifyingKey()),
+                RecoveryWindow.of(catalog, log),
                 catalog,
                 log,
-                OURS.verifyingKey(),
                 Optional.empty(),
                 day(9),
                 "file:///store",

@@ -179,6 +179,7 @@ class RestoredSpecTest {
                 new Backup(
                         DrillServiceTest.BASE,
                         new SignatureStatus.Unsigned(),
+                        false,
                         List.of(),
                         false,
                         true,

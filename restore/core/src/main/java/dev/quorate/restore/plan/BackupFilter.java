@@ -39,18 +39,15 @@ record BackupFilter(RestorableCatalog catalog) {
                                             + StoreAddressParser.remoteForms()))
                     .as(Failure.TARGET_UNREACHABLE);
         }
-        if (newest(catalog::usable).isEmpty()) {
-            throw newest(backup -> backup.level().verified() && !catalog.signedByTrusted(backup))
+        if (newest(Backup::selectable).isEmpty()) {
+            throw newest(backup -> backup.level().verified() && !backup.trusted())
                     .map(this::untrusted)
                     .orElseGet(this::allDamaged);
         }
     }
 
     Backup named(String id) {
-        var backup =
-                catalog.trusted().isPresent()
-                        ? catalog.backups().find(id, catalog.trusted().get())
-                        : catalog.backups().find(id);
+        var backup = catalog.backups().find(id);
         if (!backup.level().verified()) {
             throw ErrorCode.BACKUP_DAMAGED.error(
                     "backup %s is corrupt: %s"
@@ -65,7 +62,7 @@ record BackupFilter(RestorableCatalog catalog) {
                                                                     + " size")),
                     another());
         }
-        if (!catalog.signedByTrusted(backup)) {
+        if (!backup.trusted()) {
             throw untrusted(backup);
         }
         return backup;
@@ -83,7 +80,7 @@ record BackupFilter(RestorableCatalog catalog) {
     }
 
     private Remedy another() {
-        return newest(catalog::usable)
+        return newest(Backup::selectable)
                 .map(good ->
                         Remedy.check(
                                 "restore the newest usable backup with --to-backup " + good.id()))
@@ -113,7 +110,7 @@ record BackupFilter(RestorableCatalog catalog) {
                 newest(backup ->
                         backup.lineage().imported()
                                 && backup.level().verified()
-                                && catalog.signedByTrusted(backup));
+                                && backup.trusted());
         if (imported.isPresent()) {
             return ErrorCode.NO_USABLE_BACKUP.error(
                     "cluster %s has no usable backup of its own, and imported backups are never selected automatically"
@@ -136,7 +133,7 @@ record BackupFilter(RestorableCatalog catalog) {
                                                 + " ID"))
                         .then(
                                 newest(Backup::awaitsAcceptance)
-                                        .filter(catalog::signedByTrusted)
+                                        .filter(Backup::trusted)
                                         .map(Backup::acceptLoss)
                                         .orElse(Remedy.NONE)));
     }

@@ -18,8 +18,7 @@ record DataLossEstimate(RestorableCatalog catalog, LogSearch log, Optional<LiveR
         // Even an unusable backup shows how far the cluster had advanced.
         long kept =
                 catalog.backups().backups().stream()
-                        .filter(backup ->
-                                backup.lineage().equals(lineage) && catalog.signedByTrusted(backup))
+                        .filter(backup -> backup.lineage().equals(lineage) && backup.trusted())
                         .mapToLong(backup -> backup.manifest().revision())
                         .max()
                         .orElse(0);

@@ -59,11 +59,7 @@ record DeleteSearch(
     Optional<Answer> find(byte[] key, Instant until) throws IOException, InterruptedException {
         var timeline =
                 Timeline.of(
-                        catalog.backups(),
-                        catalog.log(),
-                        snapshotSearch.origins(),
-                        catalog.trusted().orElseThrow(),
-                        Instant.now());
+                        catalog.backups(), catalog.log(), snapshotSearch.origins(), Instant.now());
 
         boolean known = until.isBefore(Instant.MAX);
         // The lineages of a cluster that has lost its history count only if there are no others.

@@ -13,7 +13,6 @@ import dev.quorate.backup.log.LogCatalog.Run;
 import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.log.RecoveryWindow.Range;
 import dev.quorate.backup.verify.HighWatermark;
-import dev.quorate.certs.VerifyingKey;
 
 import java.time.Instant;
 import java.util.Comparator;
@@ -24,32 +23,25 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/// The backups and archive segments of one cluster, with the key that must have signed them.
+/// The backups and archive segments of one cluster.
 ///
-/// @param log empty if no key is trusted
-/// @param trusted the trusted signing key, if any
 /// @param highest the newest backup and revision that this manager has uploaded
 /// @param pendingSegments the number of local segments that are not uploaded yet
 public record RestorableCatalog(
-        Catalog backups,
-        LogCatalog log,
-        Optional<VerifyingKey> trusted,
-        HighWatermark highest,
-        int pendingSegments) {
+        Catalog backups, LogCatalog log, HighWatermark highest, int pendingSegments) {
     /// Creates a catalog without any local knowledge of the backup store.
-    public RestorableCatalog(Catalog backups, LogCatalog log, Optional<VerifyingKey> trusted) {
-        this(backups, log, trusted, HighWatermark.NONE, 0);
+    public RestorableCatalog(Catalog backups, LogCatalog log) {
+        this(backups, log, HighWatermark.NONE, 0);
     }
 
     /// Returns a copy with another archive catalog.
     public RestorableCatalog withLog(LogCatalog other) {
-        return new RestorableCatalog(backups, other, trusted, highest, pendingSegments);
+        return new RestorableCatalog(backups, other, highest, pendingSegments);
     }
 
     /// Returns a copy without the given backup.
     public RestorableCatalog without(Backup backup) {
-        return new RestorableCatalog(
-                backups.without(backup), log, trusted, highest, pendingSegments);
+        return new RestorableCatalog(backups.without(backup), log, highest, pendingSegments);
     }
 
     /// Returns a copy with only the backups that have the users and roles of the given one.
@@ -58,7 +50,7 @@ public record RestorableCatalog(
                 backups.backups().stream()
                         .filter(other -> other.manifest().auth().equals(base.manifest().auth()))
                         .toList();
-        return new RestorableCatalog(backups.keeping(same), log, trusted, highest, pendingSegments);
+        return new RestorableCatalog(backups.keeping(same), log, highest, pendingSegments);
     }
 
     /// Returns the objects that this catalog lacks because the store did not return them.
@@ -66,37 +58,26 @@ public record RestorableCatalog(
         return backups.unread().and(log.unread());
     }
 
-    /// Returns whether a backup may be selected automatically.
-    public boolean usable(Backup backup) {
-        return trusted.isPresent() && backup.selectable(trusted.get());
-    }
-
-    public boolean signedByTrusted(Backup backup) {
-        return trusted.filter(backup.signatureStatus()::isSignedBy).isPresent();
-    }
-
     /// Returns whether the backup is part of the cluster's own history, which an imported file is
     /// not.
     boolean takenByTrusted(Backup backup) {
-        return signedByTrusted(backup) && !backup.lineage().imported();
+        return backup.trusted() && !backup.lineage().imported();
     }
 
     public List<Backup> usable() {
-        return backups.backups().stream().filter(this::usable).toList();
+        return backups.backups().stream().filter(Backup::selectable).toList();
     }
 
     /// Returns the usable backups of a lineage, ordered by revision.
     public List<Backup> usable(LineageId lineage) {
-        return bases(lineage).stream().filter(this::usable).toList();
+        return bases(lineage).stream().filter(Backup::selectable).toList();
     }
 
     /// Returns the backups of a lineage from which a named revision or time may start, ordered by
     /// revision; see [Backup#canBeBase].
     List<Backup> bases(LineageId lineage) {
         return backups.backups().stream()
-                .filter(backup ->
-                        backup.lineage().equals(lineage)
-                                && trusted.filter(backup::canBeBase).isPresent())
+                .filter(backup -> backup.lineage().equals(lineage) && backup.canBeBase())
                 .sorted(Comparator.comparingLong(backup -> backup.manifest().revision()))
                 .toList();
     }
@@ -107,14 +88,12 @@ public record RestorableCatalog(
     }
 
     public RecoveryWindow window() {
-        return trusted.map(key -> RecoveryWindow.of(backups, log, key))
-                .orElse(RecoveryWindow.EMPTY);
+        return RecoveryWindow.of(backups, log);
     }
 
     /// Returns the revisions that need no suspect backup.
     RecoveryWindow selectableWindow() {
-        return trusted.map(key -> RecoveryWindow.ofSelectable(backups, log, key))
-                .orElse(RecoveryWindow.EMPTY);
+        return RecoveryWindow.ofSelectable(backups, log);
     }
 
     /// Leaves out the lineages of a cluster that has lost its history, unless there are no others;
@@ -125,7 +104,7 @@ public record RestorableCatalog(
     }
 
     boolean isLost(LineageId lineage) {
-        return trusted.filter(key -> backups.isLost(lineage, key)).isPresent();
+        return backups.isLost(lineage);
     }
 
     /// Returns the restorable lineages, most recent first.
@@ -179,7 +158,7 @@ public record RestorableCatalog(
     public long highestRevision() {
         return LongStream.concat(
                         backups.backups().stream()
-                                .filter(this::signedByTrusted)
+                                .filter(Backup::trusted)
                                 .mapToLong(backup -> backup.manifest().revision()),
                         log.segments().stream().mapToLong(Entry::last))
                 .max()
@@ -192,8 +171,7 @@ public record RestorableCatalog(
                 .filter(id -> !backups.unread().backups().contains(id))
                 .filter(id ->
                         backups.backups().stream()
-                                .noneMatch(backup ->
-                                        backup.id().equals(id) && signedByTrusted(backup)));
+                                .noneMatch(backup -> backup.id().equals(id) && backup.trusted()));
     }
 
     /// Returns the last revision archived by this manager if it is missing from the backup store.
@@ -230,7 +208,7 @@ public record RestorableCatalog(
     /// Returns the last range of each lineage that has replaced [#newestRange], possibly on
     /// purpose, most recent first; see [Catalog#undecided].
     List<Range> undecided() {
-        List<LineageId> undecided = trusted.map(backups::undecided).orElse(List.of());
+        List<LineageId> undecided = backups.undecided();
         return window().newest().stream()
                 .filter(range -> undecided.contains(range.lineage()))
                 .toList();
@@ -338,7 +316,7 @@ public record RestorableCatalog(
         if (chain.segments().isEmpty()) {
             return chain.revision();
         }
-        var evidence = ArchiveEvidence.of(backups, log, trusted.orElseThrow());
+        var evidence = ArchiveEvidence.of(backups, log);
         long confirmed =
                 runs(chain.lineage())
                         .filter(run -> run.segments().contains(chain.segments().getLast()))

@@ -86,7 +86,7 @@ record UserEvidence(
     private List<Manifest> snapshots() {
         return catalog.backups().backups().stream()
                 .filter(backup -> backup.lineage().equals(chain.lineage()))
-                .filter(catalog::signedByTrusted)
+                .filter(Backup::trusted)
                 .map(Backup::manifest)
                 .toList();
     }

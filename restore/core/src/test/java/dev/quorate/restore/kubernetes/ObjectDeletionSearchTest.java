@@ -124,10 +124,9 @@ class ObjectDeletionSearchTest {
             var log = ChangeLog.open(store, "dev", signer.verifyingKey());
             var timeline =
                     Timeline.of(
-                            repository.catalog(),
+                            repository.catalog().markedFor(signer.verifyingKey()),
                             log.catalog(),
                             List.of(),
-                            signer.verifyingKey(),
                             NOON.plusSeconds(60));
             var history =
                     new KeyHistory(

@@ -74,7 +74,14 @@ class RestorePointResolverTest {
     }
 
     private static Backup backup(int hour, SignatureStatus signing) {
-        return new Backup(manifest(hour, List.of()), signing, Optional.empty(), false);
+        return new Backup(
+                manifest(hour, List.of()),
+                signing,
+                signing.isSignedBy(OURS.verifyingKey()),
+                List.of(),
+                false,
+                true,
+                false);
     }
 
     private static SignatureStatus by(SigningKey key) {
@@ -92,7 +99,7 @@ class RestorePointResolverTest {
                         Optional.of(new Problem("checksum mismatch")),
                         "test",
                         manifest.takenAt());
-        return new Backup(manifest, by(OURS), Optional.of(proof), false);
+        return new Backup(manifest, OURS.verifyingKey(), Optional.of(proof), false);
     }
 
     private static RestorePointResolver among(Optional<VerifyingKey> trust, Backup... backups) {
@@ -109,6 +116,7 @@ class RestorePointResolverTest {
         var catalog =
                 new Catalog(
                         "dev",
+                        Optional.empty(),
                         List.of(backups),
                         List.of(),
                         List.of(),
@@ -116,7 +124,7 @@ class RestorePointResolverTest {
                         List.of());
         return new RestorePointResolver(
                 new RestorableCatalog(
-                        catalog,
+                        trust.map(catalog::markedFor).orElse(catalog),
                         new LogCatalog(
                                 "dev",
                                 List.of(),
@@ -125,7 +133,6 @@ class RestorePointResolverTest {
                                 List.of(),
                                 false,
                                 UnreadObjects.NONE),
-                        trust,
                         highest,
                         waiting),
                 new LogSearch((_, _) -> {
@@ -281,7 +288,8 @@ class RestorePointResolverTest {
 
     @Test
     void refusesLatestWhenDataOfNewestBackupIsMissing() throws Exception {
-        var newest = new Backup(manifest(2, List.of()), by(OURS), List.of(), false, false, false);
+        var newest =
+                new Backup(manifest(2, List.of()), by(OURS), true, List.of(), false, false, false);
 
         var refusal =
                 refusal(among(ours(), backup(1, by(OURS)), newest), new RestoreTarget.Latest());
@@ -345,7 +353,10 @@ class RestorePointResolverTest {
 
     private static Backup suspect(int hour) {
         return new Backup(
-                manifest(hour, List.of("The revision fell.")), by(OURS), Optional.empty(), false);
+                manifest(hour, List.of("The revision fell.")),
+                OURS.verifyingKey(),
+                Optional.empty(),
+                false);
     }
 
     /// Quorate suggests this when the first backups were taken during an alarm. A planted backup
@@ -354,7 +365,7 @@ class RestorePointResolverTest {
     void selectsSpecifiedSuspectBackupWhileClusterIsRunning() throws Exception {
         var suspect = suspect(5);
         var other = manifest(new LineageId("00000000000000c2-bb"), 23, List.of());
-        var planted = new Backup(other, by(FOREIGN), Optional.empty(), false);
+        var planted = new Backup(other, by(FOREIGN), false, List.of(), false, true, false);
         var among = among(ours(), suspect, planted);
         var live = Optional.of(new LiveRevision(700, true, Instant.EPOCH));
 

@@ -375,7 +375,7 @@ class TargetResolutionTest {
                         -1,
                         TestRepository.received(10).plusSeconds(3600));
         var first = shelf.restorableCatalog().usable().getFirst();
-        shelf.add(new Backup(later, first.signatureStatus(), Optional.empty(), false));
+        shelf.add(new Backup(later, first.signatureStatus(), true, List.of(), false, true, false));
 
         assertThat(chosen(at(TestRepository.received(10).plusSeconds(60))).revision())
                 .isEqualTo(10);

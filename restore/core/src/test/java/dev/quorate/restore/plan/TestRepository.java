@@ -8,7 +8,6 @@ import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
-import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.ChangeLog;
@@ -178,8 +177,7 @@ public final class TestRepository implements AutoCloseable {
     }
 
     private Backup base(Manifest manifest, Optional<VerificationRecord> proof) {
-        var backup =
-                new Backup(manifest, new SignatureStatus.Signed(key.verifyingKey()), proof, false);
+        var backup = new Backup(manifest, key.verifyingKey(), proof, false);
         backups.add(backup);
         return backup;
     }
@@ -339,9 +337,16 @@ public final class TestRepository implements AutoCloseable {
 
     public RestorableCatalog restorableCatalog() throws IOException {
         return new RestorableCatalog(
-                new Catalog("dev", backups, List.of(), List.of(), UnreadObjects.NONE, List.of()),
-                log().catalog(),
-                Optional.of(key.verifyingKey()));
+                new Catalog(
+                                "dev",
+                                Optional.empty(),
+                                backups,
+                                List.of(),
+                                List.of(),
+                                UnreadObjects.NONE,
+                                List.of())
+                        .markedFor(key.verifyingKey()),
+                log().catalog());
     }
 
     LogSearch search(LogCatalog catalog) {

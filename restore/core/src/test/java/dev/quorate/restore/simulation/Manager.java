@@ -228,7 +228,7 @@ final class Manager {
         VerifyingKey trusted = site.key().verifyingKey();
         var repository = BackupRepository.open(store, site.name()).trusting(trusted);
         Optional<Backup> newest =
-                repository.catalog().awaitingAcceptance(trusted).filter(Backup::lostHistory);
+                repository.catalog().awaitingAcceptance().filter(Backup::lostHistory);
         if (newest.isPresent()) {
             world.log("the operator accepts the loss");
             repository.record(

@@ -26,7 +26,7 @@ record RestoreInputs(
                 backups,
                 log,
                 new RestorableCatalog(
-                        backups.catalog(), log.catalog(), Optional.of(site.key().verifyingKey())),
+                        backups.catalog().markedFor(site.key().verifyingKey()), log.catalog()),
                 ScratchDirectory.at(site.cluster().state().scratch()));
     }
 

@@ -61,7 +61,7 @@ final class StoreContents {
                         text ->
                                 text.startsWith(cluster + "/snapshots/" + folder)
                                         || text.startsWith(cluster + "/verifications/" + folder));
-        var found = BackupRepository.open(shown, cluster).catalog().backups();
+        var found = BackupRepository.open(shown, cluster).catalog().markedFor(key).backups();
         backups.remove(folder);
         if (!found.isEmpty()) {
             backups.put(folder, found.getFirst());
@@ -103,7 +103,7 @@ final class StoreContents {
     /// Returns the backups that have their data and that a restore would select by default.
     List<Backup> verified() {
         return backups.values().stream()
-                .filter(backup -> backup.selectable(key) && bucket.find(data(backup)).isPresent())
+                .filter(backup -> backup.selectable() && bucket.find(data(backup)).isPresent())
                 .toList();
     }
 
@@ -118,7 +118,14 @@ final class StoreContents {
     RecoveryWindow window() {
         return RecoveryWindow.of(
                 new Catalog(
-                        cluster, verified(), List.of(), List.of(), UnreadObjects.NONE, List.of()),
+                                cluster,
+                                Optional.empty(),
+                                verified(),
+                                List.of(),
+                                List.of(),
+                                UnreadObjects.NONE,
+                                List.of())
+                        .markedFor(key),
                 new LogCatalog(
                         cluster,
                         List.copyOf(segments.values()),
@@ -126,8 +133,7 @@ final class StoreContents {
                         List.of(),
                         List.of(),
                         false,
-                        UnreadObjects.NONE),
-                key);
+                        UnreadObjects.NONE));
     }
 
     Optional<LogCatalog.Entry> segment(ObjectKey object) {

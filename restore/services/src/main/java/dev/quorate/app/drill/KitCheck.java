@@ -91,7 +91,7 @@ public final class KitCheck {
 
             var unopened = new ArrayList<Unopened>();
             for (Backup backup : catalog.backups()) {
-                whyUnopened(kit, scope, backup)
+                whyUnopened(kit, backup)
                         .ifPresent(why -> unopened.add(new Unopened(backup.id().toString(), why)));
             }
             var warnings = new ArrayList<String>();
@@ -117,14 +117,14 @@ public final class KitCheck {
     }
 
     private static Backup requireNewest(RecoveryKit kit, BackupScope scope, Catalog catalog) {
-        Optional<Backup> newest = catalog.newest(scope.requireTrust());
+        Optional<Backup> newest = catalog.newest();
         if (newest.isEmpty()) {
             catalog.unread().requireNone("cannot list the backups of cluster " + kit.cluster());
             throw ErrorCode.NO_SUCH_BACKUP.error(
                     "the recovery kit finds no backup in " + scope.address(),
                     Subcommand.BACKUP_NOW.on(kit.cluster()).comment("on the manager"));
         }
-        Optional<String> why = whyUnopened(kit, scope, newest.get());
+        Optional<String> why = whyUnopened(kit, newest.get());
         if (why.isPresent()) {
             throw ErrorCode.WRONG_IDENTITY.error(
                     "the recovery kit cannot open the newest backup %s: it is %s"
@@ -151,8 +151,8 @@ public final class KitCheck {
         }
     }
 
-    private static Optional<String> whyUnopened(RecoveryKit kit, BackupScope scope, Backup backup) {
-        if (!backup.signatureStatus().isSignedBy(scope.requireTrust())) {
+    private static Optional<String> whyUnopened(RecoveryKit kit, Backup backup) {
+        if (!backup.trusted()) {
             return Optional.of("signed by a key that the kit does not trust");
         }
         var encryption = backup.manifest().encryption();
@@ -168,7 +168,7 @@ public final class KitCheck {
                 repositories
                         .openWithoutState(kit.cluster(), StoreChoice.of(store))
                         .trusting(List.of(kit.fingerprint()))) {
-            Optional<Backup> newest = scope.catalog().newest(scope.requireTrust());
+            Optional<Backup> newest = scope.catalog().newest();
             if (newest.isPresent()) {
                 whyAbandoned(scope, newest.get()).ifPresent(progress::warning);
             }

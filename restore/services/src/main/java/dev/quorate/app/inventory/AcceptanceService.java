@@ -13,7 +13,6 @@ import dev.quorate.backup.history.Branches;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.store.StoreOpener;
-import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.state.ClusterEvent;
 
@@ -40,7 +39,7 @@ public final class AcceptanceService {
 
     /// Returns the newest backup if only the lack of an acceptance keeps it from being selected.
     public Optional<Backup> awaitingAcceptance() throws IOException {
-        return history().backups().awaitingAcceptance(trusted());
+        return history().backups().awaitingAcceptance();
     }
 
     /// A history that the cluster has lost.
@@ -53,7 +52,7 @@ public final class AcceptanceService {
     public Optional<Lost> lostHistory() throws IOException {
         StoredHistory history = history();
         Optional<Backup> newest =
-                history.backups().awaitingAcceptance(trusted()).filter(Backup::lostHistory);
+                history.backups().awaitingAcceptance().filter(Backup::lostHistory);
         String end =
                 history.window()
                         .latest()
@@ -65,7 +64,10 @@ public final class AcceptanceService {
     private StoredHistory history() throws IOException {
         try (var opened = ClusterStore.open(stores, cluster)) {
             return Branches.of(
-                            StoredHistory.read(opened.repository(), opened.log(cluster), trusted()))
+                            StoredHistory.read(
+                                    opened.repository(),
+                                    opened.log(cluster),
+                                    cluster.pki().signer().verifyingKey()))
                     .main();
         }
     }
@@ -98,9 +100,9 @@ public final class AcceptanceService {
     public Backup findAcceptable(String id) throws IOException {
         Backup backup;
         try (var opened = ClusterStore.open(stores, cluster)) {
-            backup = opened.repository().catalog().find(id, trusted());
+            backup = opened.repository().catalog().find(id);
         }
-        if (!backup.canBeBase(trusted())) {
+        if (!backup.canBeBase()) {
             String cause =
                     backup.suspicions().stream()
                             .filter(Suspicion::disputes)
@@ -150,9 +152,5 @@ public final class AcceptanceService {
 
     private void refreshStatus(ProgressListener progress) throws IOException {
         inventory.refresh(cluster.backupStore(), progress);
-    }
-
-    private VerifyingKey trusted() throws IOException {
-        return cluster.pki().signer().verifyingKey();
     }
 }

@@ -69,7 +69,7 @@ public final class InventoryService {
             StoredHistory history = own.ownHistory(all);
             var catalog = history.backups();
             var log = history.log();
-            var chain = new RestorableCatalog(catalog, log, Optional.of(key)).newest();
+            var chain = new RestorableCatalog(catalog, log).newest();
             // An adopted cluster is restored to a file.
             int members = cluster.spec().desiredMembers().orElse(0);
             var restore =
@@ -80,14 +80,13 @@ public final class InventoryService {
                             history.window(),
                             catalog,
                             log,
-                            key,
                             restore,
                             listedAt,
                             opened.address().id(),
                             all.lineages())
                     .write(cluster.state());
 
-            return baseline.compare(opened.store(), all.backups(), all.log(), key, listedAt);
+            return baseline.compare(opened.store(), all.backups(), all.log(), listedAt);
         }
     }
 
@@ -97,8 +96,7 @@ public final class InventoryService {
             throws IOException {
         List<Backup> usable =
                 catalog.backups().stream()
-                        .filter(backup ->
-                                backup.complete() && backup.signatureStatus().isSignedBy(key))
+                        .filter(backup -> backup.complete() && backup.trusted())
                         .toList();
         for (ReturnedCopies.Saved saved : ReturnedCopies.read(cluster.state()).undecided()) {
             if (!catalog.unread().any()

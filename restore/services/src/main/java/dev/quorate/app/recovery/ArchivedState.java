@@ -108,13 +108,13 @@ record ArchivedState(Cluster cluster, BackupScope scope, ProgressListener progre
         return scope.catalog().backups().stream()
                 .filter(backup -> backup.lineage().equals(now.lineage()))
                 .max(Comparator.comparing(Backup::id))
-                .filter(backup -> backup.selectable(scope.requireTrust()))
+                .filter(Backup::selectable)
                 .filter(backup -> backup.manifest().auth().equals(now.users()))
                 .filter(backup -> backup.manifest().revision() <= now.revision());
     }
 
     private RestorableCatalog restorable() throws IOException, InterruptedException {
-        return new RestorableCatalog(scope.catalog(), scope.log().catalog(), scope.trustedKey());
+        return new RestorableCatalog(scope.catalog(), scope.log().catalog());
     }
 
     /// Reads every object, even if the restore has just used this backup. The restore may have read

@@ -61,10 +61,7 @@ public record Discards(Optional<Long> revisions, String description) {
                         () -> {
                             try (BackupScope scope =
                                     repositories.openForReading(cluster, StoreChoice.CONFIGURED)) {
-                                return scope.repository()
-                                        .catalog()
-                                        .newest(scope.requireSigner())
-                                        .map(Backup::manifest);
+                                return scope.catalogOfSigner().newest().map(Backup::manifest);
                             }
                         },
                         _ -> Optional.empty());

@@ -146,9 +146,8 @@ final class InPlaceSafeguards {
 
     private boolean newestBackupHasAuthentication() {
         try (var scope = cluster.options().openSource(repositories, cluster.handle().name())) {
-            return scope.repository()
-                    .catalog()
-                    .newest(scope.requireSigner())
+            return scope.catalogOfSigner()
+                    .newest()
                     .filter(backup -> backup.manifest().auth().enabled())
                     .isPresent();
         } catch (OperatorException | IOException _) {

@@ -18,7 +18,6 @@ import dev.quorate.backup.catalog.RetentionHold.SplitBrain;
 import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.inspect.Divergence;
 import dev.quorate.backup.status.ReturnedCopies;
-import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.host.QuarantinedData;
@@ -278,7 +277,7 @@ record OldDataExamination(
         try (BackupScope scope = service.openStore(cluster)) {
             Catalog catalog = scope.catalog();
             inventory.recordSplitBrains(scope.repository(), catalog, scope.requireSigner());
-            Optional<Backup> earlier = earlierBackup(catalog, old, scope.requireSigner());
+            Optional<Backup> earlier = earlierBackup(catalog, old);
             Backup backup =
                     earlier.isPresent()
                             ? earlier.get()
@@ -303,14 +302,13 @@ record OldDataExamination(
     }
 
     /// Returns the backup of the same state, if another host of that side has returned earlier.
-    private Optional<Backup> earlierBackup(Catalog catalog, Rescued old, VerifyingKey key)
-            throws IOException {
+    private Optional<Backup> earlierBackup(Catalog catalog, Rescued old) throws IOException {
         List<String> saved = known().saved().stream().map(ReturnedCopies.Saved::backup).toList();
         return catalog.backups().stream()
                 .filter(backup ->
                         saved.contains(backup.id().toString())
                                 && backup.level().verified()
-                                && backup.signatureStatus().isSignedBy(key))
+                                && backup.trusted())
                 .filter(backup ->
                         backup.manifest().revision() == old.revision()
                                 && backup.manifest().hashKv() == old.hashKv())

@@ -396,7 +396,7 @@ record RecoverySourceSelector(
             RecoverySource source = backups(scope, all, survivors);
             Optional<Long> lostHistory =
                     source.point()
-                            .filter(point -> all.backups().isLost(point.lineage(), all.trusted()))
+                            .filter(point -> all.backups().isLost(point.lineage()))
                             .flatMap(_ -> all.window().latest())
                             .map(RecoveryWindow.Range::last);
             Optional<Replacement> replaced = scope.replacedKey();
@@ -445,7 +445,7 @@ record RecoverySourceSelector(
         // Nothing is left of an empty cluster that has replaced the real one, so nothing speaks for
         // it.
         Optional<LineageId> own =
-                unknown && catalog.afterLostHistory(all.trusted()).isPresent()
+                unknown && catalog.afterLostHistory().isPresent()
                         ? history.window().latest().map(RecoveryWindow.Range::lineage)
                         : written;
         // A daemon may have taken a restored StatefulSet for a successor of the old data.

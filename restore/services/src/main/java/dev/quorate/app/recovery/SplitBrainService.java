@@ -82,7 +82,7 @@ public final class SplitBrainService {
                 for (Backup backup : scope.catalog().backups()) {
                     if (backup.complete()
                             && backup.id().toString().equals(saved.backup())
-                            && backup.signatureStatus().isSignedBy(scope.requireSigner())) {
+                            && backup.trusted()) {
                         hold(scope, backup, accepted);
                     }
                 }

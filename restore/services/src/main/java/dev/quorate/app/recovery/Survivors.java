@@ -355,7 +355,9 @@ final class Survivors implements Closeable {
     private Optional<Boolean> continuesLastBackup(Path file)
             throws IOException, InterruptedException {
         try (var scope = openBackups()) {
-            Optional<Backup> last = scope.catalog().latest(scope.requireTrust());
+            Optional<Backup> last = scope.catalog().latest();
+            // Without a key, no backup is trusted, which is not the same as having none.
+            var _ = scope.requireTrust();
             if (last.isEmpty()) {
                 return Optional.of(true);
             }
@@ -401,9 +403,10 @@ final class Survivors implements Closeable {
     private Optional<StoppedMember> newestBackup(LineageId lineage)
             throws IOException, InterruptedException {
         try (var scope = openBackups()) {
-            var key = scope.requireTrust();
+
+            var _ = scope.requireTrust();
             for (var found : scope.catalog().backups().reversed()) {
-                if (found.lineage().equals(lineage) && found.signatureStatus().isSignedBy(key)) {
+                if (found.lineage().equals(lineage) && found.trusted()) {
                     var directory = work.resolve("backup.db", found.manifest().raw().bytes());
                     var file = Files.createDirectories(directory.resolve("snap")).resolve("db");
                     scope.repository()

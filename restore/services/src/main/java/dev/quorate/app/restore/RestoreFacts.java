@@ -137,7 +137,8 @@ public final class RestoreFacts implements SnapshotHistorySearch {
         }
         // Read before the backup store, because a running archiver advances it.
         var highest = scope.highWatermark();
-        var key = scope.requireTrust();
+        // Without this, the history would be marked for a key that only the store names.
+        var _ = scope.requireTrust();
         var all = scope.allBranches();
         var replaced = scope.replacedKey().map(Replacement::text);
         replaced.ifPresent(text ->
@@ -156,11 +157,10 @@ public final class RestoreFacts implements SnapshotHistorySearch {
         return new RestoreFacts(
                 scope,
                 branch,
-                new RestorableCatalog(all.backups(), all.log(), Optional.of(key)).highestRevision(),
+                new RestorableCatalog(all.backups(), all.log()).highestRevision(),
                 new RestorableCatalog(
                         history.backups(),
                         history.log(),
-                        Optional.of(key),
                         highest.within(history, all),
                         certain ? 0 : pendingSegments(scope)),
                 log,
@@ -257,11 +257,10 @@ public final class RestoreFacts implements SnapshotHistorySearch {
     /// Returns whether a point is from before the cluster lost its history, as its last backup or
     /// its revision shows. The cluster's present data is then no continuation of that point.
     public boolean isBeforeLoss(RestorePoint point) {
-        if (point.lineage().imported()
-                || catalog.backups().isLost(point.lineage(), catalog.trusted().orElseThrow())) {
+        if (point.lineage().imported() || catalog.backups().isLost(point.lineage())) {
             return false;
         }
-        return catalog.backups().afterLostHistory(catalog.trusted().orElseThrow()).isPresent()
+        return catalog.backups().afterLostHistory().isPresent()
                 || live.filter(LiveRevision::certain)
                         .filter(now -> LostHistory.lostMost(now.revision(), point.revision()))
                         .isPresent();

@@ -10,12 +10,12 @@ import dev.quorate.app.Clusters;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.kit.KitRecord;
+import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.history.Branch;
 import dev.quorate.backup.history.Branches;
 import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.status.RepositorySummary;
-import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
@@ -74,7 +74,7 @@ public final class RunbookService {
             var now = clock.instant();
             var members = members(cluster);
             var key = cluster.pki().signer().verifyingKey();
-            var backups = backups(cluster, store, key);
+            var backups = backups(cluster, store);
             var facts =
                     new RunbookFacts(
                             cluster.spec().withRecipients(cluster.recipients()),
@@ -148,8 +148,7 @@ public final class RunbookService {
         }
     }
 
-    private RunbookFacts.Backups backups(Cluster cluster, StoreChoice store, VerifyingKey key)
-            throws IOException {
+    private RunbookFacts.Backups backups(Cluster cluster, StoreChoice store) throws IOException {
         try (var scope = repositories.openForReading(cluster.name(), store)) {
             var branches = Branches.of(scope.allBranches());
             var history = scope.ownLineage().map(branches::seenFrom).orElseGet(branches::main);
@@ -158,7 +157,7 @@ public final class RunbookService {
             return new RunbookFacts.Backups(
                     Optional.of(scope.address()),
                     catalog.backups().stream()
-                            .filter(backup -> backup.selectable(key))
+                            .filter(Backup::selectable)
                             .max(
                                     RepositorySummary.newestAt(
                                             clock.instant(),

@@ -22,7 +22,6 @@ import dev.quorate.backup.foreign.ForeignSnapshot;
 import dev.quorate.backup.foreign.MissingWrites;
 import dev.quorate.backup.foreign.SnapshotFolder;
 import dev.quorate.backup.foreign.TemporaryDirectory;
-import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.inspect.ContentReader;
 import dev.quorate.backup.inspect.PathDepth;
 import dev.quorate.backup.repository.BackupRepository;
@@ -186,7 +185,7 @@ public final class SnapshotFileService {
             var snapshot = ForeignSnapshot.open(file, temporary, transfer);
             requireComplete(file, snapshot.missingWrites());
             var draft = snapshot.draft(cluster.record().uid(), recipients, BuildVersion.read());
-            var earlier = earlierImport(scope, snapshot, signer);
+            var earlier = earlierImport(scope, snapshot);
             var manifest =
                     earlier.isPresent()
                             ? earlier.get()
@@ -199,12 +198,7 @@ public final class SnapshotFileService {
             scope.repository()
                     .holds()
                     .hold(manifest, "imported from " + draft.source().name(), signer);
-            var backup =
-                    new Backup(
-                            manifest,
-                            new SignatureStatus.Signed(signer.verifyingKey()),
-                            Optional.empty(),
-                            true);
+            var backup = new Backup(manifest, signer.verifyingKey(), Optional.empty(), true);
             return new Imported(
                     BackupInfo.of(backup, scope),
                     snapshot.report().trailerPresent(),
@@ -214,15 +208,11 @@ public final class SnapshotFileService {
 
     /// Returns an intact import of the same content. Deletes an interrupted or corrupt one, which
     /// would block the upload.
-    private static Optional<Manifest> earlierImport(
-            BackupScope scope, ForeignSnapshot snapshot, SigningKey signer) throws IOException {
+    private static Optional<Manifest> earlierImport(BackupScope scope, ForeignSnapshot snapshot)
+            throws IOException {
         var repository = scope.repository();
         var catalog = repository.catalog();
-        var own =
-                catalog.backups().stream()
-                        .filter(backup ->
-                                backup.signatureStatus().isSignedBy(signer.verifyingKey()))
-                        .toList();
+        var own = catalog.backups().stream().filter(Backup::trusted).toList();
         var same =
                 own.stream()
                         .filter(backup -> backup.lineage().equals(snapshot.lineage()))

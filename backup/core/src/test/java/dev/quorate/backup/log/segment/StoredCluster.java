@@ -194,22 +194,23 @@ public final class StoredCluster implements AutoCloseable {
                 TransferListener.none());
     }
 
+    /// Lists the backups of all signers, marked for the cluster's key.
     public Catalog catalog() throws IOException {
-        return backups.catalog();
+        return backups.catalog().markedFor(key.verifyingKey());
     }
 
     /// Returns the backup that a restore selects by default.
     public Optional<BackupId> selected() throws IOException {
-        return catalog().latest(key.verifyingKey()).map(Backup::id);
+        return catalog().latest().map(Backup::id);
     }
 
     /// Returns the catalog entry for a manifest.
     public Backup find(Manifest manifest) throws IOException {
-        return catalog().find(manifest.id().toString(), key.verifyingKey());
+        return catalog().find(manifest.id().toString());
     }
 
     public RecoveryWindow window() throws IOException {
-        return RecoveryWindow.of(catalog(), log.catalog(), key.verifyingKey());
+        return RecoveryWindow.of(catalog(), log.catalog());
     }
 
     @Override

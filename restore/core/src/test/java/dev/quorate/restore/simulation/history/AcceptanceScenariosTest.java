@@ -65,7 +65,7 @@ class AcceptanceScenariosTest {
     }
 
     private Optional<Backup> suspect(BackupStore store) throws IOException {
-        return world.stored(store).backups().awaitingAcceptance(world.key.verifyingKey());
+        return world.stored(store).backups().awaitingAcceptance();
     }
 
     private void accept(Manifest backup, SigningKey key) throws Exception {

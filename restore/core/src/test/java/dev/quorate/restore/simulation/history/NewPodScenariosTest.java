@@ -165,7 +165,8 @@ class NewPodScenariosTest {
         world.choose(production.backUp().lineage());
         var stored = world.stored(world.primary);
         var search =
-                new UnrecordedForks(world.repository().log(stored.trusted()), () -> world.scratch);
+                new UnrecordedForks(
+                        world.repository().log(world.key.verifyingKey()), () -> world.scratch);
         var selector =
                 new BranchSelector(stored, search, LiveContent.UNAVAILABLE, Optional.empty());
 

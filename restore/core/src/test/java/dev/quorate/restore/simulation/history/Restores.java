@@ -131,8 +131,7 @@ record Restores(HistoryWorld world, BackupStore store, StoredHistory history) {
     }
 
     private RestorableCatalog catalog() {
-        return new RestorableCatalog(
-                history.backups(), history.log(), Optional.of(history.trusted()));
+        return new RestorableCatalog(history.backups(), history.log());
     }
 
     private BackupRepository repository() {
