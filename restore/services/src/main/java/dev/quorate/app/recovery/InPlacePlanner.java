@@ -13,12 +13,7 @@ import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.format.LineageOrigin;
-import dev.quorate.backup.status.ArchiveWatermark;
-import dev.quorate.backup.status.LatestBackup;
-import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.host.local.ScratchDirectory;
-import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.DataReplacementPlanner;
 import dev.quorate.manager.replace.DataReport;
@@ -29,11 +24,8 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.Previous;
 import dev.quorate.manager.state.ClusterRecord.Request;
-import dev.quorate.manager.state.directory.StoredClusterState;
-import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.Restorer;
-import dev.quorate.restore.drill.RestoreReadiness;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.RevisionTime;
@@ -47,7 +39,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.Optional;
-import java.util.Set;
 
 /// Plans the replacement of a cluster's data, which [InPlaceRun] applies. The cluster keeps its
 /// name, CAs and repository. Restore, undo and quorum recovery take the same steps, and differ only
@@ -62,13 +53,11 @@ import java.util.Set;
 /// 5. Check the [InPlacePrerequisites], the login and the known faults. Describe the steps, the
 ///    losses and the [InPlaceNotes].
 ///
-/// Planning changes no member. It may update the cluster record and the stored readiness, and a
-/// driver may start Jobs to read volumes.
+/// Planning changes no member, but a driver may start Jobs to read volumes.
 ///
 /// One instance serves one command. Closing it deletes the temporary files of its plan.
 public final class InPlacePlanner implements Closeable {
-
-    private final ClusterRegistry registry;
+    private final InPlaceObserver observer;
     private final SourcePlanner sources;
     private final Repositories repositories;
     private final ClusterBinaries binaries;
@@ -76,125 +65,70 @@ public final class InPlacePlanner implements Closeable {
     private final Stopwatch commandTime;
     private final Deque<Closeable> resources = new ArrayDeque<>();
 
-    /// The highest revision that this manager knew of when the command began. Later, the record has
-    /// the raised revision of this replacement.
-    private final long recordedRevision;
-
-    private InPlaceCluster cluster;
-    private ClusterView view;
-    private InPlaceSafeguards safeguards;
-
-    /// The highest revision that a member has reported to this command.
-    private long observedRevision;
-
     InPlacePlanner(
-            InPlaceCluster cluster,
-            ClusterRegistry registry,
+            InPlaceObserver observer,
             SourcePlanner sources,
             Repositories repositories,
             ClusterBinaries binaries,
             EtcdInstaller installer,
-            Stopwatch commandTime)
-            throws IOException {
-        this.commandTime = commandTime;
-        this.registry = registry;
+            Stopwatch commandTime) {
+        this.observer = observer;
         this.sources = sources;
         this.repositories = repositories;
-        this.installer = installer;
         this.binaries = binaries;
-        this.cluster = cluster;
-        this.observedRevision = cluster.view().revision();
-        this.view = cluster.view();
-        this.safeguards = new InPlaceSafeguards(cluster, binaries, repositories);
-        Cluster handle = cluster.handle();
-        this.recordedRevision =
-                RelatedClusters.of(handle.managerState(), handle.name()).highestRevision();
+        this.installer = installer;
+        this.commandTime = commandTime;
     }
 
-    /// Replaces the observation that plans are made from, after members were started or stopped.
-    ClusterView observeAgain() throws IOException, InterruptedException {
-        view = cluster.observe();
-        observedRevision = Math.max(observedRevision, view.revision());
-        return view;
+    InPlaceObserver observer() {
+        return observer;
     }
 
-    /// Returns the observation that the plan was made from.
-    ClusterView view() {
-        return view;
-    }
-
-    InPlaceCluster cluster() {
-        return cluster;
-    }
-
-    InPlaceSafeguards safeguards() {
-        return safeguards;
+    private InPlaceCluster cluster() {
+        return observer.cluster();
     }
 
     private Resumption resumption() {
-        return new Resumption(cluster, binaries, commandTime);
-    }
-
-    ClusterRegistry registry() {
-        return registry;
-    }
-
-    /// Inspects the hosts. The volumes of a StatefulSet are first read here, so they may show a
-    /// replacement that the record lacks.
-    private DataReport report() throws IOException, InterruptedException {
-        InPlaceDriver driver = cluster.driver();
-        DataReport report;
-        try {
-            report = driver.report(view);
-        } catch (OperatorException refused) {
-            throw RestoreReadiness.recordRefusal(cluster.handle(), refused);
-        }
-        if (cluster.blocks().isPresent()
-                && DataReplacement.catchUp(
-                        cluster.handle().state(), report, driver::report, Set.of())) {
-            cluster = cluster.withRecord(cluster.handle().record());
-            safeguards = new InPlaceSafeguards(cluster, binaries, repositories);
-            return driver.report(view);
-        }
-        return report;
+        return new Resumption(cluster(), binaries, commandTime);
     }
 
     /// Returns whether a quorum recovery would read members that may have served clients, instead
     /// of dealing with an unfinished replacement. Reads no data unless there is one.
     boolean recoversFromServedMembers(Wanted from) throws IOException, InterruptedException {
-        if (!cluster.restoring()) {
+        if (!cluster().restoring()) {
             return true;
         }
-        DataReport report = report();
+        DataReport report = observer.report();
         return !resumption().applies(recovery(from), report)
-                && DataReplacementPlanner.mayHaveServed(cluster.record(), report);
+                && DataReplacementPlanner.mayHaveServed(cluster().record(), report);
     }
 
     /// Plans `restore run --in-place`.
     public InPlacePlan planRestore(RestoreTarget target) throws IOException, InterruptedException {
         String arguments =
-                target.kind() + " " + target.requested() + cluster.options().otherSource();
-        Request request = cluster.request(Request.Kind.RESTORE, arguments);
-        DataReport report = report();
+                target.kind() + " " + target.requested() + cluster().options().otherSource();
+        Request request = cluster().request(Request.Kind.RESTORE, arguments);
+        DataReport report = observer.report();
         if (resumption().applies(request, report)) {
             return resumption().plan(report);
         }
 
-        safeguards.requireReplaceable(
-                request,
-                Wanted.BEST,
-                view,
-                DataReplacementPlanner.mayHaveServed(cluster.record(), report));
-        InPlaceDriver.Layout layout = place(cluster.version());
+        observer.safeguards()
+                .requireReplaceable(
+                        request,
+                        Wanted.BEST,
+                        observer.view(),
+                        DataReplacementPlanner.mayHaveServed(cluster().record(), report));
+        InPlaceDriver.Layout layout = observer.place(cluster().version());
         RestoreTarget point = pinned(target, request);
         RestoreService.Plan source =
                 sources.plan(
-                        cluster,
+                        cluster(),
                         request.kind(),
                         point,
                         layout,
-                        view,
-                        highestRevision(),
+                        observer.view(),
+                        observer.highestRevision(),
                         Duration.ZERO,
                         resources);
         requireFixedBackup(target, source);
@@ -221,11 +155,11 @@ public final class InPlacePlanner implements Closeable {
     /// Returns the revision of the first attempt if the same command has to start over, because
     /// `now-15m` would mean a later point by then.
     private RestoreTarget pinned(RestoreTarget target, Request request) {
-        Optional<LineageOrigin> origin = LineageOrigin.parse(cluster.record().origin());
+        Optional<LineageOrigin> origin = LineageOrigin.parse(cluster().record().origin());
         if (origin.isEmpty()
                 || !target.timed()
-                || !cluster.restoring()
-                || !cluster.lastReplacement().request().equals(request)) {
+                || !cluster().restoring()
+                || !cluster().lastReplacement().request().equals(request)) {
             return target;
         }
         return new RestoreTarget.Revision(
@@ -247,9 +181,10 @@ public final class InPlacePlanner implements Closeable {
     }
 
     private Request recovery(Wanted from) {
-        return cluster.request(
-                Request.Kind.RECOVERY,
-                from instanceof Wanted.Named(var name) ? "from " + name : "");
+        return cluster()
+                .request(
+                        Request.Kind.RECOVERY,
+                        from instanceof Wanted.Named(var name) ? "from " + name : "");
     }
 
     /// Compares the sources of an undo or a quorum recovery again, after their members were
@@ -260,7 +195,7 @@ public final class InPlacePlanner implements Closeable {
             throws IOException, InterruptedException {
         // The scratch disk needs room for only one comparison.
         releaseSources();
-        Previous state = cluster.handle().record().inPlace().orElseThrow().source().orElseThrow();
+        Previous state = cluster().handle().record().inPlace().orElseThrow().source().orElseThrow();
         InPlaceDriver.Layout layout = confirmed.order().layout();
         SelectedData data =
                 selectBest(confirmed.request(), state, confirmed.choice().from(), stopped, layout);
@@ -269,31 +204,33 @@ public final class InPlacePlanner implements Closeable {
 
     private InPlacePlan planFromBest(Request request, Wanted from)
             throws IOException, InterruptedException {
-        DataReport report = report();
+        DataReport report = observer.report();
         if (resumption().applies(request, report)) {
             return resumption().plan(report);
         }
         Previous state =
-                DataReplacementPlanner.source(cluster.record(), report, request)
+                DataReplacementPlanner.source(cluster().record(), report, request)
                         .orElseThrow(this::neverRestored);
 
-        safeguards.requireReplaceable(
-                request,
-                from,
-                view,
-                DataReplacementPlanner.mayHaveServed(cluster.record(), report));
-        InPlaceDriver.Layout layout = place(cluster.version());
+        observer.safeguards()
+                .requireReplaceable(
+                        request,
+                        from,
+                        observer.view(),
+                        DataReplacementPlanner.mayHaveServed(cluster().record(), report));
+        InPlaceDriver.Layout layout = observer.place(cluster().version());
         SelectedData data = selectBest(request, state, from, report, layout);
         return plan(request, data, report, layout);
     }
 
     private OperatorException neverRestored() {
-        return cluster.refused(
-                ErrorCode.NOT_APPLICABLE,
-                "cluster \"%s\" has never been restored in place",
-                Subcommand.BACKUP_STATUS
-                        .on(cluster.record().name())
-                        .comment("shows the points that can be restored"));
+        return cluster()
+                .refused(
+                        ErrorCode.NOT_APPLICABLE,
+                        "cluster \"%s\" has never been restored in place",
+                        Subcommand.BACKUP_STATUS
+                                .on(cluster().record().name())
+                                .comment("shows the points that can be restored"));
     }
 
     private SelectedData selectBest(
@@ -305,61 +242,53 @@ public final class InPlacePlanner implements Closeable {
             throws IOException, InterruptedException {
         var work =
                 new TemporaryDirectory(
-                        ScratchDirectory.at(cluster.handle().state().scratch()).newFile());
+                        ScratchDirectory.at(cluster().handle().state().scratch()).newFile());
         resources.push(work::close);
-        Stopwatch comparing = Stopwatch.start(cluster.handle().clock());
+        Stopwatch comparing = Stopwatch.start(cluster().handle().clock());
         RecoverySourceSelector.Choice choice =
-                new RecoverySourceSelector(cluster, repositories, binaries, state, work)
-                        .choose(request, report, view, from);
+                new RecoverySourceSelector(cluster(), repositories, binaries, state, work)
+                        .choose(request, report, observer.view(), from);
         RecoverySource.Usable selected = choice.selected().orElseThrow();
         RecoverySource.Point point = selected.point();
         boolean comparesAgainAfterStop =
-                DataReplacementPlanner.sourceMayChange(cluster.record(), request);
+                DataReplacementPlanner.sourceMayChange(cluster().record(), request);
         RestoreService.Plan source =
                 sources.plan(
-                        cluster,
+                        cluster(),
                         request.kind(),
                         point.target(),
                         layout,
-                        view,
-                        Math.max(choice.highestRevision(), highestRevision()),
+                        observer.view(),
+                        Math.max(choice.highestRevision(), observer.highestRevision()),
                         comparesAgainAfterStop ? comparing.elapsed() : Duration.ZERO,
                         resources);
         var origin =
-                new LineageOrigin(cluster.handle().name(), point.lineage(), selected.revision());
+                new LineageOrigin(cluster().handle().name(), point.lineage(), selected.revision());
         return new SelectedData(Optional.empty(), choice, source, origin.toString());
     }
 
     private InPlacePlan plan(
             Request request, SelectedData data, DataReport report, InPlaceDriver.Layout placed)
             throws IOException, InterruptedException {
-        ClusterRecord record = cluster.record();
+        ClusterRecord record = cluster().record();
         RecoverySourceSelector.Choice choice = data.choice();
         RestoreService.Plan source = data.source();
         RestorePlan restore = source.restore();
         EtcdVersion version = restore.options().version();
         InPlaceDriver.Layout layout =
-                version.equals(cluster.version())
-                        ? placed
-                        : cluster.layout(version, registry, view);
-        var notes = new ArrayList<>(choice.notes(cluster.handle()));
-        notes.addAll(new InPlaceNotes(cluster).onOtherCluster(source));
+                version.equals(cluster().version()) ? placed : observer.place(version);
+        var notes = new ArrayList<>(choice.notes(cluster().handle()));
+        notes.addAll(new InPlaceNotes(cluster()).onOtherCluster(source));
 
-        safeguards.v2Check().unchecked().ifPresent(notes::add);
-        notes.addAll(cluster.specChanges(version, installer));
-        try {
-            new InPlacePrerequisites(cluster, binaries).requireToBegin(layout.request(), source);
-        } catch (OperatorException refused) {
-            throw RestoreReadiness.recordRefusal(cluster.handle(), refused);
-        }
-        notes.addAll(safeguards.requireUsable(request, source, view));
-        if (layout.unreachable().isEmpty() && cluster.options().specFile().isEmpty()) {
-            RestoreReadiness.recordReady(cluster.handle());
-        }
-
-        notes.addAll(cluster.files().plan(FileRebuild.DataTime.at(dataTime(request, data))));
-        safeguards.requireEncryptionKeys(request, source).ifPresent(notes::add);
-        new InPlaceNotes(cluster).onLastReplacement(request, data, report).ifPresent(notes::add);
+        observer.safeguards().v2Check().unchecked().ifPresent(notes::add);
+        notes.addAll(cluster().specChanges(version, installer));
+        var prerequisites = new InPlacePrerequisites(cluster(), binaries);
+        prerequisites.requireToBegin(layout.request(), source);
+        notes.addAll(observer.safeguards().requireUsable(request, source, observer.view()));
+        prerequisites.recordMet(layout);
+        notes.addAll(cluster().files().plan(FileRebuild.DataTime.at(dataTime(request, data))));
+        observer.safeguards().requireEncryptionKeys(request, source).ifPresent(notes::add);
+        new InPlaceNotes(cluster()).onLastReplacement(request, data, report).ifPresent(notes::add);
 
         var allNotes = new ArrayList<>(layout.notes());
         allNotes.addAll(PlanNote.ofAll(notes));
@@ -383,7 +312,7 @@ public final class InPlacePlanner implements Closeable {
                 planning,
                 new InPlacePreview(
                         record.name(),
-                        cluster.options().fromCluster(),
+                        cluster().options().fromCluster(),
                         /* resumed= */ false,
                         choice.sources(),
                         choice.selected().map(usable -> usable.source().name()),
@@ -404,7 +333,7 @@ public final class InPlacePlanner implements Closeable {
         RestorePlan restore = data.source().restore();
         long revision = restore.point().revision();
         long served = ((RevisionBump.To) restore.options().bump()).served();
-        String command = cluster.options().resumeCommand();
+        String command = cluster().options().resumeCommand();
         var order =
                 new DataReplacement.Order(
                         request, command, layout, data.origin(), revision, served);
@@ -413,32 +342,23 @@ public final class InPlacePlanner implements Closeable {
                 data.source(),
                 data.choice(),
                 discards(request, data),
-                safeguards.v2Check().loss(request));
+                observer.safeguards().v2Check().loss(request));
     }
 
     private Optional<Discards> discards(Request request, SelectedData data)
             throws IOException, InterruptedException {
         boolean afterLoss =
                 data.named().isPresent() && data.source().sources().isBeforeLoss(data.point());
-        if (cluster.options().fromCluster().isPresent() || afterLoss) {
-            return Optional.of(Discards.everything(cluster.handle(), view, repositories));
+        if (cluster().options().fromCluster().isPresent() || afterLoss) {
+            return Optional.of(
+                    Discards.everything(cluster().handle(), observer.view(), repositories));
         }
         return Discards.of(
-                cluster.record(),
+                cluster().record(),
                 request,
                 data.point().revision(),
-                reachedRevision(),
-                QuorumStarter.hasQuorum(view));
-    }
-
-    /// Returns the highest revision that the old members are known to have reached.
-    private long reachedRevision() throws IOException {
-        return Math.max(observedRevision, backedUpRevision(cluster.handle().state()));
-    }
-
-    /// Returns the highest revision that any client may have seen, also in a related cluster.
-    private long highestRevision() throws IOException {
-        return Math.max(recordedRevision, reachedRevision());
+                observer.reachedRevision(),
+                QuorumStarter.hasQuorum(observer.view()));
     }
 
     /// Returns when the restored data was current, or [Instant#EPOCH] if that is unknown.
@@ -448,32 +368,16 @@ public final class InPlacePlanner implements Closeable {
         }
         if (request.kind() == Request.Kind.UNDO) {
             // An undo returns to the start of the last restore.
-            return cluster.restoring() ? Instant.EPOCH : cluster.lastReplacement().at();
+            return cluster().restoring() ? Instant.EPOCH : cluster().lastReplacement().at();
         }
         RestorePoint point = data.point();
         Manifest base = point.chain().base().manifest();
         return point.time().map(RevisionTime::notBefore).orElse(base.takenAt());
     }
 
-    private InPlaceDriver.Layout place(EtcdVersion version)
-            throws IOException, InterruptedException {
-        try {
-            return cluster.layout(version, registry, view);
-        } catch (OperatorException refused) {
-            throw RestoreReadiness.recordRefusal(cluster.handle(), refused);
-        }
-    }
-
-    /// Returns the highest revision that this manager has archived or backed up, or 0.
-    static long backedUpRevision(StoredClusterState state) throws IOException {
-        return Math.max(
-                ArchiveWatermark.read(state).map(ArchiveWatermark::revision).orElse(0L),
-                LatestBackup.read(state).map(LatestBackup::revision).orElse(0L));
-    }
-
     @Override
     public void close() throws IOException {
-        try (var _ = cluster.driver()) {
+        try (var _ = cluster().driver()) {
             releaseSources();
         }
     }

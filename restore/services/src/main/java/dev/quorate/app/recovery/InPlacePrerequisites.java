@@ -14,6 +14,7 @@ import dev.quorate.manager.replace.Phase;
 import dev.quorate.restore.DiskSpaceCheck;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.SnapshotRebuilder;
+import dev.quorate.restore.drill.RestoreReadiness;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,9 +24,26 @@ import java.util.List;
 
 /// Checks the programs, rights and disk space that a replacement needs, here and on the hosts.
 record InPlacePrerequisites(InPlaceCluster cluster, ClusterBinaries binaries) {
-    /// Runs the preflight. A database that has filled its disk with history is far smaller once it
-    /// is restored, so a lack of space counts only for the true size.
+    /// Runs the preflight, and records a refusal for status.
     void requireToBegin(Intent.Restore request, RestoreService.Plan source)
+            throws IOException, InterruptedException {
+        try {
+            require(request, source);
+        } catch (OperatorException refused) {
+            throw RestoreReadiness.recordRefusal(cluster.handle(), refused);
+        }
+    }
+
+    /// Records for status that the cluster's own hosts are ready, if all of them were checked.
+    void recordMet(InPlaceDriver.Layout layout) throws IOException {
+        if (layout.unreachable().isEmpty() && cluster.options().specFile().isEmpty()) {
+            RestoreReadiness.recordReady(cluster.handle());
+        }
+    }
+
+    /// A database that has filled its disk with history is far smaller once it is restored, so a
+    /// lack of space counts only for the true size.
+    private void require(Intent.Restore request, RestoreService.Plan source)
             throws IOException, InterruptedException {
         RestorePreflight preflight = preflight();
         RestorePlan plan = source.restore();

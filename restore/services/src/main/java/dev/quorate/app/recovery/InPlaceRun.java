@@ -131,7 +131,7 @@ public final class InPlaceRun {
         this.planner = planner;
         this.backupServices = backupServices;
         this.inventories = inventories;
-        this.cluster = planner.cluster();
+        this.cluster = planner.observer().cluster();
         this.handle = cluster.handle();
         this.progress = cluster.progress();
         this.registry = registry;
@@ -183,7 +183,9 @@ public final class InPlaceRun {
                 Optional<String> usersLoss = Optional.empty();
                 if (confirmed.work().isPresent()) {
                     ReplacementWork work = confirmed.work().get();
-                    planner.safeguards().requireNoNewFault(work, planner.view());
+                    planner.observer()
+                            .safeguards()
+                            .requireNoNewFault(work, planner.observer().view());
                     ReplacementWork installed = begin(replacement, source, confirmed);
                     recovered = installed.recovered(handle);
                     RestoreChain used = source.chain().orElse(installed.restore().point().chain());
@@ -241,7 +243,10 @@ public final class InPlaceRun {
                 (view, served) -> beforeSuperseding(confirmed, replacement.lock(), view, served);
         DataReport stopped =
                 replacement.stopSource(
-                        confirmed.order(), planner::observeAgain, beforeStop, handle.clock());
+                        confirmed.order(),
+                        planner.observer()::observeAgain,
+                        beforeStop,
+                        handle.clock());
         time.end(Part.START);
 
         ReplacementWork chosen = planner.compareSourcesAgain(confirmed, stopped);
@@ -303,7 +308,9 @@ public final class InPlaceRun {
             ReplacementWork work, HeldLock lock, ClusterView view, boolean served)
             throws IOException, InterruptedException {
         time.end(Part.INSTALL);
-        planner.safeguards().requireReplaceable(work.request(), work.choice().from(), view, served);
+        planner.observer()
+                .safeguards()
+                .requireReplaceable(work.request(), work.choice().from(), view, served);
         Optional<String> saved = Optional.empty();
         if (served && QuorumStarter.hasQuorum(view)) {
             saved = saveCurrentState(view).map(BackupId::toString);
@@ -370,7 +377,7 @@ public final class InPlaceRun {
                             work.members(),
                             transfer));
         }
-        planner.safeguards().requireLogin(source);
+        planner.observer().safeguards().requireLogin(source);
         time.end(Part.REBUILD);
     }
 
@@ -569,7 +576,7 @@ public final class InPlaceRun {
 
     /// Returns empty if the store fails. [#saveCurrentState] reports that.
     private Optional<RecordedState> newestArchived() throws IOException, InterruptedException {
-        ClusterView view = planner.view();
+        ClusterView view = planner.observer().view();
         if (!QuorumStarter.hasQuorum(view)) {
             return Optional.empty();
         }

@@ -17,7 +17,6 @@ import dev.quorate.app.restore.RestorePreflight;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.manager.apply.MemberPreflight;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.replace.Prerequisite;
@@ -79,7 +78,7 @@ public final class InPlaceService {
     public InPlacePlanner open(
             Cluster cluster, ReplacementOptions options, ProgressListener progress)
             throws IOException, InterruptedException {
-        ClusterRegistry registry = clusters.registry();
+
         InPlaceCluster opened;
         try {
             opened = targets.open(cluster, options, progress);
@@ -87,14 +86,25 @@ public final class InPlaceService {
             throw RestoreReadiness.recordRefusal(cluster, refused);
         }
         return new InPlacePlanner(
-                opened, registry, sources, repositories, binaries, installer, commandTime);
+                new InPlaceObserver(opened, clusters.registry(), binaries, repositories),
+                sources,
+                repositories,
+                binaries,
+                installer,
+                commandTime);
     }
 
     /// Returns the run that applies a planner's plan. The planner must stay open until the run
     /// ends.
     public InPlaceRun runFor(InPlacePlanner planner) {
         return new InPlaceRun(
-                planner, planner.registry(), repositories, binaries, tool, backups, inventories);
+                planner,
+                planner.observer().registry(),
+                repositories,
+                binaries,
+                tool,
+                backups,
+                inventories);
     }
 
     /// Runs the preflight without planning a restore.

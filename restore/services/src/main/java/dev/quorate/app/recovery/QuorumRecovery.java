@@ -35,11 +35,13 @@ import java.util.Optional;
 /// over with step 4.
 public final class QuorumRecovery {
     private final InPlacePlanner planner;
+    private final InPlaceObserver observer;
 
     private final QuorumStarter starter;
 
     public QuorumRecovery(InPlacePlanner planner, QuorumStarter starter) {
         this.planner = planner;
+        this.observer = planner.observer();
 
         this.starter = starter;
     }
@@ -67,7 +69,7 @@ public final class QuorumRecovery {
     ///   source is usable
     public Attempt restartOrPlan(Wanted from, boolean dryRun, Consent consent)
             throws IOException, InterruptedException {
-        boolean restart = mayRestart(from) && starter.mayHelp(planner.view());
+        boolean restart = mayRestart(from) && starter.mayHelp(observer.view());
         if (restart && dryRun) {
             announceRestart();
         } else if (restart) {
@@ -76,9 +78,9 @@ public final class QuorumRecovery {
                 return new QuorumRestored(restored.get());
             }
         }
-        Optional<MemberBlocks> pods = planner.cluster().blocks();
+        Optional<MemberBlocks> pods = observer.cluster().blocks();
         if (pods.isPresent() && planner.recoversFromServedMembers(from)) {
-            var blocker = new SurvivorBlocker(planner, pods.get(), from);
+            var blocker = new SurvivorBlocker(observer, pods.get(), from);
             if (dryRun) {
                 blocker.announce();
             } else {
@@ -90,15 +92,15 @@ public final class QuorumRecovery {
 
     /// Adds the pods that stay blocked to the error of a declined or failed recovery.
     public OperatorException explain(OperatorException failed) throws InterruptedException {
-        Optional<MemberBlocks> pods = planner.cluster().blocks();
+        Optional<MemberBlocks> pods = observer.cluster().blocks();
         if (pods.isEmpty()) {
             return failed;
         }
-        return SurvivorBlocker.explain(failed, pods.get(), planner.cluster().handle().name());
+        return SurvivorBlocker.explain(failed, pods.get(), observer.cluster().handle().name());
     }
 
     private boolean mayRestart(Wanted from) {
-        InPlaceCluster cluster = planner.cluster();
+        InPlaceCluster cluster = observer.cluster();
         boolean movesToOtherHosts = cluster.options().specFile().isPresent();
         if (cluster.restoring() || movesToOtherHosts) {
             return false;
@@ -109,9 +111,9 @@ public final class QuorumRecovery {
     }
 
     private void announceRestart() throws IOException, InterruptedException {
-        List<String> intact = starter.intactMembers(planner.view());
+        List<String> intact = starter.intactMembers(observer.view());
         if (!intact.isEmpty()) {
-            planner.cluster()
+            observer.cluster()
                     .progress()
                     .note(
                             "Would first start %s. This plan applies only if that does not restore quorum."
@@ -121,8 +123,8 @@ public final class QuorumRecovery {
 
     /// Returns a result only if members were started, and the cluster has quorum again.
     private Optional<ChangeResult> startIntactMembers() throws IOException, InterruptedException {
-        ReplacementOptions options = planner.cluster().options();
+        ReplacementOptions options = observer.cluster().options();
         return starter.start(
-                planner.view(), planner::observeAgain, options.caller(), options.timeouts());
+                observer.view(), observer::observeAgain, options.caller(), options.timeouts());
     }
 }

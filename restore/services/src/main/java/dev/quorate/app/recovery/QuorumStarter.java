@@ -48,9 +48,10 @@ public final class QuorumStarter {
     public QuorumStarter(ChangeService changes, MemberService members, InPlacePlanner planner) {
         this.changes = changes;
         this.members = members;
-        this.cluster = planner.cluster().handle();
-        this.restarts = planner.cluster().target().restarts();
-        this.progress = planner.cluster().progress();
+        InPlaceCluster replaced = planner.observer().cluster();
+        this.cluster = replaced.handle();
+        this.restarts = replaced.target().restarts();
+        this.progress = replaced.progress();
     }
 
     static boolean hasQuorum(ClusterView view) {
@@ -203,7 +204,7 @@ public final class QuorumStarter {
                 requireBackedUpRevision(
                         cluster.name(),
                         view.revision(),
-                        InPlacePlanner.backedUpRevision(cluster.state()));
+                        InPlaceObserver.backedUpRevision(cluster.state()));
             }
             return hasQuorum(view) && !steps.isEmpty()
                     ? Optional.of(

@@ -19,15 +19,15 @@ import java.util.List;
 ///
 /// Without quorum, all pods are blocked. Only a Job could tell which of them have data, and the
 /// empty ones would start serving as soon as no survivor answers them.
-record SurvivorBlocker(InPlacePlanner planner, MemberBlocks pods, Wanted from) {
+record SurvivorBlocker(InPlaceObserver observer, MemberBlocks pods, Wanted from) {
     /// A prompt that took longer may have outlasted an election.
     private static final Duration OBSERVATION_AGE_MAX = Duration.ofSeconds(1);
 
     /// Says what [#block] would do.
     void announce() throws IOException, InterruptedException {
-        List<String> running = pods.unblocked(select(planner.view()));
+        List<String> running = pods.unblocked(select(observer.view()));
         if (!running.isEmpty()) {
-            planner.cluster()
+            observer.cluster()
                     .progress()
                     .note(
                             "Would first block %s. A dry run blocks nothing, so the data of running pods can still change."
@@ -40,8 +40,8 @@ record SurvivorBlocker(InPlacePlanner planner, MemberBlocks pods, Wanted from) {
     /// @throws OperatorException if the cluster has quorum, a right is missing, the operator
     ///   declines, or a node does not confirm a stop
     void block(QuorumRecovery.Consent consent) throws IOException, InterruptedException {
-        InPlaceCluster cluster = planner.cluster();
-        List<String> selected = select(planner.view());
+        InPlaceCluster cluster = observer.cluster();
+        List<String> selected = select(observer.view());
         pods.requireRights(selected);
         List<String> running = pods.unblocked(selected);
         if (!running.isEmpty()) {
@@ -65,19 +65,19 @@ record SurvivorBlocker(InPlacePlanner planner, MemberBlocks pods, Wanted from) {
             if (!cluster.handle().record().equals(cluster.record())) {
                 throw DataReplacement.changed(cluster.handle().name());
             }
-            pods.blockSurvivors(selected, planner.view(), cluster.version());
+            pods.blockSurvivors(selected, observer.view(), cluster.version());
         }
         if (!running.isEmpty()) {
             cluster.progress().done("Blocked " + describe(selected));
-            var _ = planner.observeAgain();
+            var _ = observer.observeAgain();
         }
     }
 
     private List<String> selectAgain(List<String> confirmed)
             throws IOException, InterruptedException {
-        List<String> now = select(planner.observeAgain());
+        List<String> now = select(observer.observeAgain());
         if (!confirmed.containsAll(now)) {
-            throw DataReplacement.changed(planner.cluster().handle().name());
+            throw DataReplacement.changed(observer.cluster().handle().name());
         }
         return now;
     }
@@ -85,12 +85,12 @@ record SurvivorBlocker(InPlacePlanner planner, MemberBlocks pods, Wanted from) {
     /// Returns the pods to block. The volumes decide whether a quorum counts, but a survivor cannot
     /// wait for a Job if the member list already suggests that it does not.
     private List<String> select(ClusterView view) throws IOException, InterruptedException {
-        planner.cluster().requireAccepted(view);
+        observer.cluster().requireAccepted(view);
         if (!pods.mayHaveStartedEmpty(view) || !QuorumStarter.hasQuorum(view)) {
-            planner.cluster().requireNoQuorum(view, from);
+            observer.cluster().requireNoQuorum(view, from);
         }
         return QuorumStarter.hasQuorum(view)
-                ? planner.cluster().driver().outsideQuorum(view)
+                ? observer.cluster().driver().outsideQuorum(view)
                 : pods.names();
     }
 
