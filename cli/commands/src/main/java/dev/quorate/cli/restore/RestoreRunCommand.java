@@ -124,12 +124,14 @@ public final class RestoreRunCommand extends TargetCommand {
                                         givenKit().stream().toList());
             }
             var result =
-                    service.apply(
-                            plan,
-                            terminal.arguments(),
-                            change.timeout,
-                            caller().confirming(confirmed),
-                            terminal);
+                    services()
+                            .restoreRun()
+                            .apply(
+                                    plan,
+                                    terminal.arguments(),
+                                    change.timeout,
+                                    caller().confirming(confirmed),
+                                    terminal);
             if (sourceKit.isPresent()) {
                 services().kitReader().passOn(sourceKit.get(), result.cluster().orElseThrow());
             }

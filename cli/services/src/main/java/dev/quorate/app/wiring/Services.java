@@ -79,6 +79,7 @@ import dev.quorate.app.rescue.RescueService;
 import dev.quorate.app.restore.KeyRestoreService;
 import dev.quorate.app.restore.KubeRestoreService;
 import dev.quorate.app.restore.RestoreLeftovers;
+import dev.quorate.app.restore.RestoreRun;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.restore.RunbookService;
 import dev.quorate.app.snapshot.SnapshotFileService;
@@ -597,6 +598,10 @@ public final class Services {
                 commandTime,
                 localHosts(),
                 this::serverCheck);
+    }
+
+    public RestoreRun restoreRun() {
+        return new RestoreRun(clusters, ports.installer(), localHosts(), clock());
     }
 
     public RolloutService rollouts() {

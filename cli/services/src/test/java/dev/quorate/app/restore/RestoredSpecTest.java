@@ -97,7 +97,6 @@ class RestoredSpecTest {
                         services.specs(),
                         services.ports().installer(),
                         services.localHosts(),
-                        Stores::open,
                         cluster,
                         plan(keepHistory),
                         ProgressListener.NONE)
@@ -137,7 +136,12 @@ class RestoredSpecTest {
     void refusesNameWhoseBackupsWouldBeRejected() throws Exception {
         recordOwner(SigningKey.create());
 
-        assertThatThrownBy(() -> local("prod", source(MANAGED), false))
+        ManagedSpec spec = local("prod", source(MANAGED), false);
+        var backups =
+                new RestoredBackups(
+                        services.clusters(), Stores::open, plan(false), ProgressListener.NONE);
+
+        assertThatThrownBy(() -> backups.withUsableStore(spec))
                 .hasMessageContaining("could not take backups: file://" + store + "/prod has the");
     }
 

@@ -3,13 +3,11 @@ package dev.quorate.app.restore;
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.Stopwatch;
-import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
-import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.cluster.LocalHostAllocator;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.app.host.ServerCheck;
@@ -19,21 +17,15 @@ import dev.quorate.app.restore.RestoreRequest.NewCluster;
 import dev.quorate.app.restore.RestoreRequest.ToFile;
 import dev.quorate.app.restore.RestoreRequest.Undecided;
 import dev.quorate.backup.format.Agreement;
-import dev.quorate.backup.repository.EncryptionGate;
-import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.certs.ClusterCas;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.apply.MemberCertificates;
-import dev.quorate.manager.control.ManagedCluster;
-import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.value.DnsLabel;
-import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.PhaseClock;
-import dev.quorate.restore.PhaseClock.Part;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.SnapshotRebuilder;
@@ -55,7 +47,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// Restores a point in time into a new cluster or a snapshot file.
+/// Plans a restore, a preview or a drill. [RestoreRun] applies the plan for a new cluster or a
+/// file.
 public final class RestoreService {
     private final Clusters clusters;
     private final SpecLoader specs;
@@ -344,52 +337,19 @@ public final class RestoreService {
                                         ? spec.withStore(scope.address())
                                         : spec);
         var builder =
-                new RestoredSpec(
-                        clusters,
-                        specs,
-                        installer,
-                        localHosts,
-                        scope.stores(),
-                        cluster,
-                        plan,
-                        progress);
+                new RestoredSpec(clusters, specs, installer, localHosts, cluster, plan, progress);
+        var backups = new RestoredBackups(clusters, scope.stores(), plan, progress);
         ManagedSpec spec =
-                source.isPresent()
-                        ? builder.inheriting(source.get())
-                        : withoutSource(builder, cluster);
-        boolean sourceIsUndecided =
-                source.isPresent()
-                        && !source.get().backup().storesWithoutEncryptionChoice().isEmpty();
-        checkEncryptionChoice(spec, sourceIsUndecided, plan, progress);
+                backups.withUsableStore(
+                        source.isPresent()
+                                ? builder.inheriting(source.get())
+                                : withoutSource(builder, cluster));
+        backups.checkEncryptionChoice(spec, source, scope);
         if (cluster.caDirectory().isPresent()) {
             ClusterCas cas = ClusterPki.checkCas(cluster.caDirectory().get(), clock.instant());
             MemberCertificates.requirePermitted(cas, spec.hosts(), spec.extraNames());
         }
         return spec;
-    }
-
-    /// Refuses a spec file that starts a remote repository without a choice of encryption. The
-    /// restore of a repository that itself has made no choice is never refused; only the new
-    /// cluster's uploads are.
-    private void checkEncryptionChoice(
-            ManagedSpec spec,
-            boolean sourceIsUndecided,
-            RestorePlan plan,
-            ProgressListener progress) {
-        List<StoreAddress> undecided = spec.backup().storesWithoutEncryptionChoice();
-        if (undecided.isEmpty()) {
-            return;
-        }
-        boolean readsUnencrypted = scope.address().isRemote() && plan.base().encryption().isEmpty();
-        if (!sourceIsUndecided && !readsUnencrypted) {
-            throw EncryptionGate.refusal(
-                    undecided.getFirst(), spec.name(), EncryptionGate.CHOOSE_IN_FILE);
-        }
-        if (!spec.name().equals(scope.name())) {
-            progress.warning(
-                    "cluster \"%s\" will upload no backups to %s until its spec says whether to encrypt them"
-                            .formatted(spec.name(), undecided.getFirst()));
-        }
     }
 
     private ManagedSpec withoutSource(RestoredSpec builder, NewCluster cluster)
@@ -437,14 +397,10 @@ public final class RestoreService {
                     Remedy.check("choose a file in another directory"));
         }
         // The run first removes the files that a killed run has left there.
-        if (!Files.exists(stagingDirectory(file))) {
+        if (!Files.exists(RestoreRun.stagingDirectory(file))) {
             SnapshotRebuilder.requireSpace(
                     plan.restore(), plan.sources().scratch().directory(), file.resolveSibling(""));
         }
-    }
-
-    private static Path stagingDirectory(Path file) {
-        return file.resolveSibling("." + file.getFileName() + ".restoring");
     }
 
     private Plan planCluster(RestoreRequest request, NewCluster cluster, ProgressListener progress)
@@ -470,22 +426,6 @@ public final class RestoreService {
         return complete(resolved, Optional.of(spec), begun.isPresent(), /* compare= */ true);
     }
 
-    /// Runs the restore.
-    ///
-    /// @param command the command line, for the journal and the lock
-    /// @param timeout the time allowed for the members to start
-    public RestoreResult apply(
-            Plan plan, String command, Duration timeout, Caller caller, ProgressListener progress)
-            throws IOException, InterruptedException {
-        return switch (plan.request().destination()) {
-            case Undecided _, RestoreRequest.InPlace _ ->
-                    throw new IllegalArgumentException("a restore needs a new cluster or a file");
-            case ToFile(var file) -> restoreFile(plan, file, progress);
-            case NewCluster cluster ->
-                    restoreCluster(plan, cluster, command, timeout, caller, progress);
-        };
-    }
-
     /// Returns what a new cluster weakens. Under its predecessor's name, it continues that
     /// repository and prunes its backups. Under another name, only the encryption counts.
     public List<SpecDiff.Change> weakenings(Plan planned) throws IOException {
@@ -503,113 +443,5 @@ public final class RestoreService {
                 .ifPresent(source -> found.addAll(SpecDiff.weakenedPolicies(source, spec.get())));
         found.addAll(scope.repository().claims(key.get(), "").settings().weakenings(spec.get()));
         return SpecDiff.oncePerField(found);
-    }
-
-    private RestoreResult restoreCluster(
-            Plan planned,
-            NewCluster destination,
-            String command,
-            Duration timeout,
-            Caller caller,
-            ProgressListener progress)
-            throws IOException, InterruptedException {
-        var plan = planned.restore();
-        var time = new PhaseClock(clock);
-        var binaries = installer.binaries(plan.options().version(), progress);
-        try (var cluster = prepare(planned, destination, caller, progress);
-                var _ = progress.resumable();
-                var transfer = progress.transfer()) {
-            var report =
-                    new Restorer(planned.sources().source(plan.point().target()), plan, clock)
-                            .run(
-                                    cluster,
-                                    binaries,
-                                    command,
-                                    caller.user(),
-                                    timeout,
-                                    progress.steps(),
-                                    transfer);
-            transfer.close();
-            if (!planned.resumed()) {
-                planned.estimator()
-                        .learn(report.snapshot().chain(), planned.members(), report.phases());
-            }
-            ClusterStore.noteLocation(clusters.managerState(), cluster, progress);
-            if (!cluster.spec().backup().storesWithoutEncryptionChoice().isEmpty()) {
-                progress.next(EncryptionGate.choose(cluster.spec()));
-            }
-            time.assign(report.phases());
-            // The rest has created the CAs and the state of the cluster.
-            time.end(Part.INSTALL);
-            return RestoreResult.of(
-                    report, planned.users(report.snapshot().chain()), planned.times(time));
-        }
-    }
-
-    /// Chooses local ports again and stores them under one lock, because another cluster may have
-    /// taken them since the plan was made.
-    private ManagedCluster prepare(
-            Plan planned, NewCluster destination, Caller caller, ProgressListener progress)
-            throws IOException, InterruptedException {
-        var plan = planned.restore();
-        try (var _ = clusters.managerState().lockPorts()) {
-            var spec = planned.spec().orElseThrow();
-            if (!planned.resumed() && destination.specFile().isEmpty()) {
-                spec =
-                        spec.withHosts(
-                                new RestoredSpec(
-                                                clusters,
-                                                specs,
-                                                installer,
-                                                localHosts,
-                                                scope.stores(),
-                                                destination,
-                                                plan,
-                                                progress)
-                                        .local(spec.version())
-                                        .hosts());
-            }
-            ManagedCluster cluster =
-                    clusters.registry()
-                            .prepare(spec, Restorer.origin(plan), destination.caDirectory());
-            if (!caller.confirmation().isEmpty()) {
-                // The first backup compares the spec with that of the predecessor.
-                cluster.write(cluster.spec(), caller.confirmation());
-            }
-            return cluster;
-        }
-    }
-
-    /// Writes to a temporary directory next to the file. The next run removes the leftovers of a
-    /// killed one.
-    private RestoreResult restoreFile(Plan planned, Path file, ProgressListener progress)
-            throws IOException, InterruptedException {
-
-        var plan = planned.restore();
-        var sources = planned.sources();
-        var time = new PhaseClock(clock);
-        var staging = ScratchDirectory.at(stagingDirectory(file));
-        try (var transfer = progress.transfer()) {
-            var partial = staging.newFile();
-            var rebuilt =
-                    new SnapshotRebuilder(sources.source(plan.point().target()), plan, clock)
-                            .writeTo(
-                                    partial,
-                                    Trailer.APPENDED,
-                                    sources.scratch(),
-                                    staging,
-                                    transfer);
-            Files.move(partial, file);
-            time.assign(Part.FETCH, rebuilt.fetch());
-            time.end(Part.REBUILD);
-            planned.estimator().learn(rebuilt.snapshot().chain(), 0, time.phases());
-            return RestoreResult.of(
-                    file,
-                    rebuilt.snapshot(),
-                    planned.users(rebuilt.snapshot().chain()),
-                    planned.times(time));
-        } finally {
-            staging.removeWhenEmpty();
-        }
     }
 }

@@ -1,29 +1,21 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.cluster.LocalHostAllocator;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.app.restore.RestoreRequest.NewCluster;
 import dev.quorate.backup.catalog.Manifest;
-import dev.quorate.backup.store.StoreOpener;
-import dev.quorate.backup.store.fs.DirectoryCalls;
-import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.RestorePlan;
-import dev.quorate.restore.Restorer;
 import dev.quorate.restore.install.VersionCompatibility;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -36,7 +28,6 @@ record RestoredSpec(
         SpecLoader specs,
         EtcdInstaller installer,
         LocalHostAllocator localHosts,
-        StoreOpener stores,
         NewCluster cluster,
         RestorePlan plan,
         ProgressListener progress) {
@@ -45,29 +36,25 @@ record RestoredSpec(
         ClusterSpec inherited =
                 source instanceof ManagedSpec own ? own.withFlags(flags(own)) : source;
         if (cluster.specFile().isEmpty()) {
-            return withUsableStore(generate(inherited));
+            return generate(inherited);
         }
         Path file = cluster.specFile().get();
-        return withUsableStore(
-                checked(file, specs.readForRestore(file, Optional.of(inherited), progress)));
+        return checked(file, specs.readForRestore(file, Optional.of(inherited), progress));
     }
 
     /// Builds the spec if the settings of the cluster that was backed up are unknown.
     ManagedSpec withoutSource() throws IOException, InterruptedException {
         if (cluster.specFile().isPresent()) {
             Path file = cluster.specFile().get();
-            return withUsableStore(
-                    checked(file, specs.readForRestore(file, Optional.empty(), progress)));
+            return checked(file, specs.readForRestore(file, Optional.empty(), progress));
         }
         var encryption = plan.point().chain().base().manifest().encryption();
-        return withUsableStore(
-                defaults()
-                        .withRecipients(
-                                encryption.map(Manifest.Encryption::recipients).orElse(List.of())));
+        return defaults()
+                .withRecipients(encryption.map(Manifest.Encryption::recipients).orElse(List.of()));
     }
 
     private ManagedSpec defaults() throws IOException, InterruptedException {
-        ManagedSpec defaults = local(plan.options().version());
+        ManagedSpec defaults = local(localHosts, clusters, cluster, plan.version());
         return defaults.withFlags(flags(defaults));
     }
 
@@ -98,7 +85,12 @@ record RestoredSpec(
     }
 
     /// Returns a default spec with ports that are free now.
-    ManagedSpec local(EtcdVersion version) throws IOException {
+    static ManagedSpec local(
+            LocalHostAllocator localHosts,
+            Clusters clusters,
+            NewCluster cluster,
+            EtcdVersion version)
+            throws IOException {
         return localHosts
                 .newSpecs()
                 .create(
@@ -116,60 +108,5 @@ record RestoredSpec(
                 .removeIf(name ->
                         plan.options().historyKept() && name.startsWith("auto-compaction-"));
         return flags;
-    }
-
-    /// Makes sure that the cluster can take backups. In the state directory, another store is
-    /// chosen if necessary.
-    private ManagedSpec withUsableStore(ManagedSpec spec) throws IOException {
-        var state = clusters.managerState();
-        var address = spec.backup().store().orElse(new StoreAddress.Directory(state.store()));
-        if (!belongsToAnotherCluster(address)) {
-            return spec;
-        }
-        if (state.isOwnStore(address)) {
-            return spec.withStore(new StoreAddress.Directory(state.storeFor(spec.name())));
-        }
-        throw ErrorCode.STORE_OF_ANOTHER_CLUSTER.error(
-                "the new cluster could not take backups: %s/%s has the backups of another cluster, or its signing key is not in the state directory"
-                        .formatted(address, spec.name()),
-                Remedy.check(
-                                "choose another name with --as, or set another backup.store in the"
-                                        + " spec for -f")
-                        .then(
-                                Remedy.check(
-                                        "to keep the name after losing the state directory, first"
-                                                + " recover it from the escrow"
-                                                + " (docs/guide/encryption.md)")));
-    }
-
-    /// Returns false for a store that hangs. Opening it then produces the warning.
-    private static boolean isMissing(Path store, Path directory) throws IOException {
-        try {
-            return !DirectoryCalls.in(store).get(() -> Files.isDirectory(directory));
-        } catch (OperatorException _) {
-            return false;
-        }
-    }
-
-    private boolean belongsToAnotherCluster(StoreAddress address) throws IOException {
-        Optional<Path> directory = address.directory();
-        if (directory.isPresent()
-                && isMissing(directory.get(), directory.get().resolve(cluster.name()))) {
-            Path path = directory.get();
-            var state = clusters.managerState();
-            if (isMissing(path, path)
-                    && !path.equals(state.store())
-                    && !state.isAssignedStore(path)) {
-                progress.warning(
-                        "backups of the new cluster will fail until the directory %s exists"
-                                .formatted(path));
-            }
-            return false;
-        }
-        var key =
-                clusters.registry()
-                        .inheritedSigner(cluster.name(), Restorer.origin(plan))
-                        .orElseGet(SigningKey::create);
-        return ClusterStore.belongsToAnother(stores, address, cluster.name(), key, progress);
     }
 }
