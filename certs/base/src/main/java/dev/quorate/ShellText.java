@@ -15,7 +15,12 @@ public final class ShellText {
         if (!Text.printable(word).equals(word)) {
             return "$'" + KeyText.argument(word) + "'";
         }
-        return PLAIN.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'";
+        return PLAIN.matcher(word).matches() ? word : singleQuoted(word);
+    }
+
+    /// Quotes a word even if it needs no quotes. A POSIX shell expands nothing between them.
+    public static String singleQuoted(String word) {
+        return "'" + word.replace("'", "'\\''") + "'";
     }
 
     /// Returns the quoted words, each preceded by a space, for appending to a command. Names from

@@ -7,16 +7,15 @@ import java.util.List;
 
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSocket;
-import javax.net.ssl.X509ExtendedTrustManager;
 
 /// Trusts an etcd server if the JDK does, or else if `etcdctl` would. Neither set of rules includes
 /// the other: only the JDK accepts an expired root CA, with which backups must continue.
-final class EtcdTrustManager extends X509ExtendedTrustManager {
-    private final X509ExtendedTrustManager jdk;
+final class EtcdTrustManager extends HostNameTrustManager {
+
     private final GoVerifier go;
 
     EtcdTrustManager(List<X509Certificate> trusted) {
-        this.jdk = Tls.trustManager(trusted);
+        super(trusted);
         this.go = new GoVerifier(trusted);
     }
 
@@ -24,7 +23,7 @@ final class EtcdTrustManager extends X509ExtendedTrustManager {
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
             throws CertificateException {
         try {
-            jdk.checkServerTrusted(chain, type, engine);
+            super.checkServerTrusted(chain, type, engine);
         } catch (CertificateException _) {
             go.verify(List.of(chain), Tls.withoutPort(engine.getPeerHost()));
         }
@@ -34,39 +33,10 @@ final class EtcdTrustManager extends X509ExtendedTrustManager {
     public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
             throws CertificateException {
         try {
-            jdk.checkServerTrusted(chain, type, socket);
+            super.checkServerTrusted(chain, type, socket);
         } catch (CertificateException _) {
             String host = ((SSLSocket) socket).getHandshakeSession().getPeerHost();
             go.verify(List.of(chain), Tls.withoutPort(host));
         }
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type)
-            throws CertificateException {
-        jdk.checkServerTrusted(chain, type);
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type)
-            throws CertificateException {
-        jdk.checkClientTrusted(chain, type);
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
-            throws CertificateException {
-        jdk.checkClientTrusted(chain, type, socket);
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
-            throws CertificateException {
-        jdk.checkClientTrusted(chain, type, engine);
-    }
-
-    @Override
-    public X509Certificate[] getAcceptedIssuers() {
-        return jdk.getAcceptedIssuers();
     }
 }

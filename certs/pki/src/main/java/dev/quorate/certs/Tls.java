@@ -2,7 +2,6 @@ package dev.quorate.certs;
 
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
-import dev.quorate.net.Urls;
 
 import org.bouncycastle.asn1.ASN1OctetString;
 import org.bouncycastle.asn1.x500.X500Name;
@@ -15,13 +14,11 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.Socket;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
-import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
@@ -29,9 +26,6 @@ import java.util.Optional;
 
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLEngine;
-import javax.net.ssl.SSLParameters;
-import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
@@ -231,13 +225,6 @@ public final class Tls {
         return systemContext().getSocketFactory();
     }
 
-    /// Returns a socket factory for mutual TLS from PEM files.
-    public static SSLSocketFactory socketFactory(Path caFile, Path certificate, Path key)
-            throws IOException {
-        return context(List.of(keyManager(certificate, key)), trustManager(certificates(caFile)))
-                .getSocketFactory();
-    }
-
     /// Returns a context from PEM files for a server that requests no client certificates.
     public static SSLContext serverContext(Path certificate, Path key) throws IOException {
         return context(
@@ -271,6 +258,10 @@ public final class Tls {
 
     /// Returns a trust manager for these CA certificates.
     public static X509ExtendedTrustManager trustManager(List<X509Certificate> trusted) {
+        return new HostNameTrustManager(trusted);
+    }
+
+    static X509ExtendedTrustManager jdkTrustManager(List<X509Certificate> trusted) {
         try {
             var store = emptyStore();
             for (var certificate : trusted) {
@@ -284,7 +275,6 @@ public final class Tls {
             return Arrays.stream(factory.getTrustManagers())
                     .filter(X509ExtendedTrustManager.class::isInstance)
                     .map(X509ExtendedTrustManager.class::cast)
-                    .map(HostNameTrustManager::new)
                     .findFirst()
                     .orElseThrow(() -> new IllegalStateException("this JDK does not support PKIX"));
         } catch (GeneralSecurityException | IOException e) {
@@ -323,82 +313,5 @@ public final class Tls {
         var store = KeyStore.getInstance("PKCS12");
         store.load(null, null);
         return store;
-    }
-
-    /// Verifies servers whose names Go accepts and the JDK does not, such as `etcd_1`. The JDK
-    /// still verifies every chain, and all other names.
-    private static final class HostNameTrustManager extends X509ExtendedTrustManager {
-        private final X509ExtendedTrustManager jdk;
-
-        HostNameTrustManager(X509ExtendedTrustManager jdk) {
-            this.jdk = jdk;
-        }
-
-        @Override
-        public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
-                throws CertificateException {
-            String host = withoutPort(engine.getPeerHost());
-            if (needsOwnCheck(host, engine.getSSLParameters())) {
-                check(chain, type, host);
-            } else {
-                jdk.checkServerTrusted(chain, type, engine);
-            }
-        }
-
-        @Override
-        public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
-                throws CertificateException {
-            var tls = (SSLSocket) socket;
-            String host = withoutPort(tls.getHandshakeSession().getPeerHost());
-            if (needsOwnCheck(host, tls.getSSLParameters())) {
-                check(chain, type, host);
-            } else {
-                jdk.checkServerTrusted(chain, type, socket);
-            }
-        }
-
-        private static boolean needsOwnCheck(String host, SSLParameters parameters) {
-            return parameters.getEndpointIdentificationAlgorithm() != null
-                    && !Urls.isStandard(host);
-        }
-
-        private void check(X509Certificate[] chain, String type, String host)
-                throws CertificateException {
-            jdk.checkServerTrusted(chain, type);
-            if (!covers(chain[0], host)) {
-                // These are the JDK's words, by which callers recognize the cause.
-                throw new CertificateException(
-                        "No subject alternative DNS name matching %s found.".formatted(host));
-            }
-        }
-
-        @Override
-        public void checkServerTrusted(X509Certificate[] chain, String type)
-                throws CertificateException {
-            jdk.checkServerTrusted(chain, type);
-        }
-
-        @Override
-        public void checkClientTrusted(X509Certificate[] chain, String type)
-                throws CertificateException {
-            jdk.checkClientTrusted(chain, type);
-        }
-
-        @Override
-        public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
-                throws CertificateException {
-            jdk.checkClientTrusted(chain, type, socket);
-        }
-
-        @Override
-        public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
-                throws CertificateException {
-            jdk.checkClientTrusted(chain, type, engine);
-        }
-
-        @Override
-        public X509Certificate[] getAcceptedIssuers() {
-            return jdk.getAcceptedIssuers();
-        }
     }
 }

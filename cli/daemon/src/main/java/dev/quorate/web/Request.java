@@ -16,10 +16,6 @@ import java.util.Optional;
 /// @param query the decoded parameters; the last value of a repeated parameter applies
 /// @param headers the first value of each header, by its name in lower case
 public record Request(String path, Map<String, String> query, Map<String, String> headers) {
-    /// Parses a target such as `/clusters/prod?range=1h`.
-    public static Request of(String target) {
-        return of(URI.create(target), Map.of());
-    }
 
     static Request of(URI target, Map<String, String> headers) {
         var query = new HashMap<String, String>();

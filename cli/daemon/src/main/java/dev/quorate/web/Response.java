@@ -48,9 +48,4 @@ public record Response(int status, String contentType, byte[] body, Map<String, 
         all.put(name, value);
         return new Response(status, contentType, body, all);
     }
-
-    /// Returns the body as text.
-    public String text() {
-        return new String(body, StandardCharsets.UTF_8);
-    }
 }

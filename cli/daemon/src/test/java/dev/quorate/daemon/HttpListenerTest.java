@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.quorate.ErrorCode;
 import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
-import dev.quorate.app.wiring.Services;
+import dev.quorate.app.TestState;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.daemon.metrics.Metrics;
 
@@ -35,7 +35,7 @@ class HttpListenerTest {
 
     private static HttpListener listener(Path root, ListenAddress address, MonotonicClock clock) {
         var services =
-                Services.system(Map.of("QUORATE_HOME", root.toString()), InstantSource.system());
+                TestState.services(Map.of("QUORATE_HOME", root.toString()), InstantSource.system());
         return HttpListener.of(
                 services,
                 new Metrics("1", services.clock()),

@@ -9,7 +9,6 @@ import dev.quorate.app.access.Credentials;
 import dev.quorate.certs.AlternativeName;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.KeyPairDirectory;
-import dev.quorate.certs.Tls;
 import dev.quorate.web.ClientConnections.Timeouts;
 
 import org.junit.jupiter.api.AfterEach;
@@ -103,9 +102,7 @@ class ConnectionLimitsTest {
         assertThat(get("/healthz?" + "a".repeat(8000))).endsWith("ok\n");
         assertThat(get("/healthz?" + "a".repeat(8200))).contains(" 414 ");
 
-        try (Socket client =
-                Tls.socketFactory(pair.trustedFile(), pair.certificateFile(), pair.keyFile())
-                        .createSocket(connect(""), "localhost", 0, true)) {
+        try (Socket client = TestSockets.of(pair).createSocket(connect(""), "localhost", 0, true)) {
             write(client, UNFINISHED_HEADER + ("a".repeat(1000) + "\r\nX-Padding: ").repeat(9));
             assertThat(readUntilClosed(client)).contains(" 431 ");
         }

@@ -6,13 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.OperatorException;
+import dev.quorate.app.TestState;
 import dev.quorate.app.access.Credentials;
 import dev.quorate.app.access.Credentials.Kind;
-import dev.quorate.app.wiring.Services;
 import dev.quorate.certs.AlternativeName;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.KeyPairDirectory;
-import dev.quorate.certs.Tls;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -185,7 +184,8 @@ class WebServerTest {
         }
         assertThat(get("/", LOCAL, bearer).status()).isEqualTo(200);
 
-        var access = Services.system(Map.of("QUORATE_HOME", root.toString()), () -> now).access();
+        var access =
+                TestState.services(Map.of("QUORATE_HOME", root.toString()), () -> now).access();
         access.revoke(token.credential().id());
         assertThat(get("/", LOCAL, bearer).status()).isEqualTo(401);
         assertThat(get("/", LOCAL, other).status()).isEqualTo(200);
@@ -255,7 +255,7 @@ class WebServerTest {
         assertThat(get("/", NAMED, bearer()).status()).as("the name without TLS").isEqualTo(403);
         assertThat(get("/", LOCAL, bearer()).status()).as("a tunnel").isEqualTo(200);
 
-        sockets = Tls.socketFactory(pair.trustedFile(), pair.certificateFile(), pair.keyFile());
+        sockets = TestSockets.of(pair);
         var login = get(link(), NAMED);
         assertThat(login.header("Set-Cookie")).startsWith("__Host-").endsWith("; Secure");
         assertThat(get("/", NAMED, login.cookie(), "Origin: https://ops.test:7380").status())
@@ -274,7 +274,7 @@ class WebServerTest {
     @Timeout(120)
     void deliversAResponseThatTakesOverAMinuteThroughTls() throws IOException {
         var pair = serveTls();
-        sockets = Tls.socketFactory(pair.trustedFile(), pair.certificateFile(), pair.keyFile());
+        sockets = TestSockets.of(pair);
 
         assertThat(get("/slow", NAMED, bearer()).text()).endsWith("private\n");
     }
@@ -282,7 +282,7 @@ class WebServerTest {
     @Test
     void usesARenewedCertificateWithoutARestartAndIgnoresABrokenOne() throws IOException {
         var pair = serveTls();
-        sockets = Tls.socketFactory(pair.trustedFile(), pair.certificateFile(), pair.keyFile());
+        sockets = TestSockets.of(pair);
         assertThat(server.url()).contains("http://127.0.0.1:" + server.address().getPort());
 
         issue("localhost");

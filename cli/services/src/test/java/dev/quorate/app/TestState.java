@@ -5,6 +5,7 @@ import dev.quorate.app.status.LiveStatus;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.rules.StatusRules;
+import dev.quorate.app.wiring.Ports;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
@@ -33,7 +34,12 @@ public record TestState(Path stateRoot) {
     }
 
     public Services services() {
-        return Services.system(variables(), InstantSource.system());
+        return services(variables(), InstantSource.system());
+    }
+
+    /// Returns the services with the real ports.
+    public static Services services(Map<String, String> variables, InstantSource clock) {
+        return new Services(variables, Ports.system(variables, clock));
     }
 
     /// Registers a single-member cluster without starting it.
@@ -42,7 +48,7 @@ public record TestState(Path stateRoot) {
     }
 
     public void register(String name, InstantSource clock) throws IOException {
-        var services = Services.system(variables(), clock);
+        var services = services(variables(), clock);
         var spec =
                 new LocalClusterSpec(TestPorts.of(stateRoot), Set.of())
                         .create(name, 1, EtcdVersion.DEFAULT, stateRoot.resolve("data"));

@@ -240,10 +240,6 @@ record StatefulSetMembers(
         }
     }
 
-    List<Placement> placements() {
-        return pods.stream().map(this::placement).toList();
-    }
-
     Placement placement(EtcdPod pod) {
         return new Placement(pod.name(), peers.get(pods.indexOf(pod)).member());
     }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.quorate.OperatorException;
 import dev.quorate.app.wiring.Ports;
-import dev.quorate.app.wiring.Services;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.HostFacts;
@@ -21,6 +20,7 @@ import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.TestServices;
 
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
@@ -53,7 +53,7 @@ public abstract class NodeHostsContract {
         variables.putAll(quorate.environment());
         try (var cluster =
                 (AdoptedCluster)
-                        Services.system(variables, InstantSource.system())
+                        TestServices.system(variables, InstantSource.system())
                                 .clusters()
                                 .open("prod")) {
             AdoptedAccess access = cluster.spec().access();

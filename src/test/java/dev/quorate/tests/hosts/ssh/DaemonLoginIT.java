@@ -3,11 +3,11 @@ package dev.quorate.tests.hosts.ssh;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.status.ServiceStatus;
-import dev.quorate.app.wiring.Services;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.tests.hosts.servers.Fleet;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.TestServices;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -75,7 +75,7 @@ class DaemonLoginIT {
 
     private Optional<String> loginProblem() throws Exception {
         try (Cluster cluster =
-                Services.system(quorate.environment(), InstantSource.system())
+                TestServices.system(quorate.environment(), InstantSource.system())
                         .clusters()
                         .open("prod")) {
             return ServiceStatus.loginProblem(cluster.observe(Cluster.PROBE_TIMEOUT).hosts());

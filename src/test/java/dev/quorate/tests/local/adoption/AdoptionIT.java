@@ -7,9 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.archiver.ArchiveSettings;
+import dev.quorate.backup.archiver.ChangeListener;
 import dev.quorate.backup.archiver.ClusterArchiver;
+import dev.quorate.backup.archiver.TestArchiveSettings;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -17,6 +18,7 @@ import dev.quorate.tests.support.AdoptedRelease;
 import dev.quorate.tests.support.Directories;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.TestServices;
 import dev.quorate.tests.support.UnmanagedEtcd;
 import dev.quorate.tests.support.UnmanagedEtcd.Transport;
 
@@ -441,11 +443,12 @@ class AdoptionIT {
         try (var etcd = etcd(Transport.PLAIN)) {
             var prod = new AdoptedEtcd(quorate, etcd, directory);
             var address = new StoreAddress.Directory(store);
-            var services = Services.system(quorate.environment(), InstantSource.system());
+            var services = TestServices.system(quorate.environment(), InstantSource.system());
             var often =
-                    ArchiveSettings.DEFAULT
-                            .withFlush(Duration.ofMillis(100), 1 << 20)
-                            .withPolling(Duration.ofMillis(20), Duration.ofMillis(20));
+                    TestArchiveSettings.withPolling(
+                            ArchiveSettings.DEFAULT.withFlush(Duration.ofMillis(100), 1 << 20),
+                            Duration.ofMillis(20),
+                            Duration.ofMillis(20));
             try (var cluster = services.clusters().open("prod");
                     var opened = Stores.open(address);
                     var archiving =
@@ -458,7 +461,8 @@ class AdoptionIT {
                                             "test",
                                             () -> {},
                                             services.ports().clock()),
-                                    often);
+                                    often,
+                                    ChangeListener.NONE);
                     var thread = Executors.newSingleThreadExecutor()) {
                 var running =
                         thread.submit(() -> {

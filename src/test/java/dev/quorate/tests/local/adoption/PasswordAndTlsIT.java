@@ -14,6 +14,7 @@ import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.etcd.grpc.GrpcWatchClient;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.etcd.grpc.TestKeys;
 import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.support.EtcdTestBinaries;
@@ -69,7 +70,7 @@ class PasswordAndTlsIT {
 
         void assertAllWork() throws Exception {
             var revision = keys.put("key", "value".getBytes(UTF_8));
-            assertThat(keys.count("key")).isEqualTo(1);
+            assertThat(TestKeys.count(keys, "key")).isEqualTo(1);
             assertStreamsAndUnaryCallsWork(revision);
         }
 

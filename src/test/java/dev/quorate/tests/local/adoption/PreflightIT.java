@@ -7,7 +7,6 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.restore.RestorePreflight;
-import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.replace.Prerequisite;
@@ -17,6 +16,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.tests.support.AdoptedRelease;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.TestServices;
 import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.Test;
@@ -71,7 +71,7 @@ class PreflightIT {
         var offline = new InProcessCli(quorate.stateRoot(), InstantSource.system(), variables);
         offline.succeed("backup", "now", "-c", "prod");
 
-        var services = Services.system(variables, InstantSource.system());
+        var services = TestServices.system(variables, InstantSource.system());
         try (Cluster cluster = services.clusters().open("prod")) {
             services.readiness().checkLatest(cluster, ProgressListener.NONE);
         }
@@ -98,7 +98,7 @@ class PreflightIT {
         try (var etcd = UnmanagedEtcd.start(VERSION, directory, 1, UnmanagedEtcd.Transport.PLAIN)) {
             AdoptedAccess anonymous = etcd.spec();
             var _ = new AdoptedEtcd(quorate, etcd.enableAuth(), directory);
-            var services = Services.system(quorate.environment(), InstantSource.system());
+            var services = TestServices.system(quorate.environment(), InstantSource.system());
             try (BackupScope scope =
                     services.repositories().openForReading("prod", StoreChoice.CONFIGURED)) {
                 Cluster cluster = scope.cluster().orElseThrow();

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.quorate.Deadline;
 import dev.quorate.OperatorException;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.wiring.Services;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.restore.adopted.AdoptedSteps;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.TestServices;
 import dev.quorate.tests.support.UnmanagedEtcd;
 import dev.quorate.tests.support.UnmanagedEtcd.Transport;
 
@@ -44,7 +44,7 @@ class RejectedLoginIT {
                                     Files.createDirectories(directory.resolve("store"))))
                     .expect(0);
             Files.writeString(etcd.passwordFile(), "outdated\n");
-            var services = Services.system(quorate.environment(), InstantSource.system());
+            var services = TestServices.system(quorate.environment(), InstantSource.system());
 
             try (AdoptedCluster cluster = (AdoptedCluster) services.clusters().open("prod")) {
                 var options =

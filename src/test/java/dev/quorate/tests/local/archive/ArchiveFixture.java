@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.quorate.backup.archiver.ArchiveSettings;
 import dev.quorate.backup.archiver.Archiver;
+import dev.quorate.backup.archiver.TestArchiveSettings;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
@@ -53,9 +54,10 @@ public final class ArchiveFixture implements AutoCloseable {
 
     /// Shorter intervals than in production, to keep the tests fast.
     static final ArchiveSettings SETTINGS =
-            ArchiveSettings.DEFAULT
-                    .withFlush(Duration.ofMillis(200), 64 << 10)
-                    .withPolling(Duration.ofMillis(200), Duration.ofMinutes(10));
+            TestArchiveSettings.withPolling(
+                    ArchiveSettings.DEFAULT.withFlush(Duration.ofMillis(200), 64 << 10),
+                    Duration.ofMillis(200),
+                    Duration.ofMinutes(10));
 
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
     private static final JsonMapper JSON = new JsonMapper();

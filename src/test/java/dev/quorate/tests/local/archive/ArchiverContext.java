@@ -4,6 +4,7 @@ import dev.quorate.Clock;
 import dev.quorate.backup.archiver.ArchiveSettings;
 import dev.quorate.backup.archiver.Archiver;
 import dev.quorate.backup.archiver.ArchiverSetup;
+import dev.quorate.backup.archiver.ChangeListener;
 import dev.quorate.backup.archiver.WatchSources;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
@@ -75,7 +76,8 @@ public record ArchiverContext(
                         () -> {},
                         settings,
                         Clock.of(clock),
-                        WriterId.ofThisProcess()));
+                        WriterId.ofThisProcess()),
+                ChangeListener.NONE);
     }
 
     /// Returns a copy that reaches the members through another client.

@@ -3,10 +3,12 @@ package dev.quorate.tests.local.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.backup.archiver.TestArchiveSettings;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.status.ArchiverStatus.State;
 import dev.quorate.backup.store.S3Keys;
 import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.backup.store.TestStoreSettings;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
@@ -232,7 +234,8 @@ class GapIT {
                                     true,
                                     Optional.empty()));
             var keys = new S3Keys(S3Server.ACCESS_KEY_ID, S3Server.SECRET_ACCESS_KEY);
-            var store = Stores.open(address, StoreSettings.DEFAULT.withKeys(keys));
+            var store =
+                    Stores.open(address, TestStoreSettings.withKeys(StoreSettings.DEFAULT, keys));
             try (var bench = ArchiveFixture.start(root, VERSION, 1, store);
                     var load = Load.prepare(bench)) {
                 var archiver = bench.archiver();
@@ -276,7 +279,9 @@ class GapIT {
     private ArchiveFixture.RunningArchiver withFullSpool(ArchiveFixture bench, Load load)
             throws Exception {
         var archiver =
-                bench.archiver("spool", ArchiveFixture.SETTINGS.withLimits(8 << 10, 100_000));
+                bench.archiver(
+                        "spool",
+                        TestArchiveSettings.withLimits(ArchiveFixture.SETTINGS, 8 << 10, 100_000));
         archiver.awaitState(State.STREAMING);
         load.begin();
         archiver.awaitArchived(10);
@@ -368,7 +373,10 @@ class GapIT {
             }
             awaitWrites(load, 200);
             load.stop();
-            var next = bench.archiver("spool", ArchiveFixture.SETTINGS.withLimits(1 << 20, 100));
+            var next =
+                    bench.archiver(
+                            "spool",
+                            TestArchiveSettings.withLimits(ArchiveFixture.SETTINGS, 1 << 20, 100));
             next.awaitArchived(bench.revision());
 
             // Nothing was compacted, so the new snapshot contains the skipped history.
@@ -386,7 +394,10 @@ class GapIT {
                 var load = Load.start(bench, bench.endpoints())) {
             awaitWrites(load, 20);
 
-            var archiver = bench.archiver("spool", ArchiveFixture.SETTINGS.withLimits(1 << 20, 1));
+            var archiver =
+                    bench.archiver(
+                            "spool",
+                            TestArchiveSettings.withLimits(ArchiveFixture.SETTINGS, 1 << 20, 1));
 
             archiver.awaitState(State.STREAMING);
             load.stop();

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.quorate.Problem;
 import dev.quorate.TransferListener;
+import dev.quorate.backup.archiver.TestArchiveSettings;
 import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
 import dev.quorate.backup.format.PublishedDigest;
@@ -48,7 +49,8 @@ class HashKvVerificationIT {
 
     private void verifyOn(String version) throws Exception {
         var settings =
-                ArchiveFixture.SETTINGS.withPolling(Duration.ofMillis(200), Duration.ofMillis(700));
+                TestArchiveSettings.withPolling(
+                        ArchiveFixture.SETTINGS, Duration.ofMillis(200), Duration.ofMillis(700));
         try (var bench = ArchiveFixture.start(root, version, 3)) {
             try (var load = Load.prepare(bench);
                     var archiver = bench.archiver("spool", settings)) {

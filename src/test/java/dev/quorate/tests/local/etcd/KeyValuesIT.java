@@ -11,6 +11,7 @@ import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.etcd.grpc.PrefixClient;
 import dev.quorate.manager.etcd.grpc.PrefixClient.Change;
 import dev.quorate.manager.etcd.grpc.RangeReader;
+import dev.quorate.manager.etcd.grpc.TestKeys;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.support.EtcdProcess;
 import dev.quorate.tests.support.EtcdProcesses;
@@ -42,18 +43,18 @@ class KeyValuesIT {
     void putsGetsCountsAndDeletesKeys(String version, @TempDir Path directory) throws Exception {
         try (var cluster = EtcdProcesses.start(EtcdTestBinaries.of(version), directory, 1);
                 var keys = KeyValueClient.of(endpoints(cluster), cluster.tls(), DEADLINE)) {
-            assertThat(keys.count("")).isZero();
+            assertThat(TestKeys.count(keys, "")).isZero();
             var first = keys.put("a/1", bytes("one"));
             assertThat(keys.put("a/2", bytes("two"))).isEqualTo(first + 1);
             keys.put("b", bytes("three"));
 
-            assertThat(keys.get("a/1")).contains(bytes("one"));
-            assertThat(keys.get("a/3")).isEmpty();
-            assertThat(keys.count("a/")).isEqualTo(2);
-            assertThat(keys.count("")).isEqualTo(3);
+            assertThat(TestKeys.get(keys, "a/1")).contains(bytes("one"));
+            assertThat(TestKeys.get(keys, "a/3")).isEmpty();
+            assertThat(TestKeys.count(keys, "a/")).isEqualTo(2);
+            assertThat(TestKeys.count(keys, "")).isEqualTo(3);
             assertThat(keys.delete("a/1")).isTrue();
             assertThat(keys.delete("a/1")).isFalse();
-            assertThat(keys.count("a/")).isEqualTo(1);
+            assertThat(TestKeys.count(keys, "a/")).isEqualTo(1);
             assertThat(cluster.etcdctl(cluster.member(1), "get", "b", "--print-value-only"))
                     .isEqualTo("three\n");
             var held = keys.find(bytes("b")).orElseThrow();
@@ -63,7 +64,7 @@ class KeyValuesIT {
                     .isTrue();
             assertThat(keys.putUnlessChanged(bytes("b"), bytes("five"), 0)).isFalse();
             assertThat(keys.putUnlessChanged(bytes("c"), bytes("six"), 0)).isTrue();
-            assertThat(keys.get("b")).contains(bytes("four"));
+            assertThat(TestKeys.get(keys, "b")).contains(bytes("four"));
         }
     }
 
@@ -138,7 +139,7 @@ class KeyValuesIT {
             keys.put("a", bytes("one"));
             cluster.member(1).freeze();
 
-            assertThatThrownBy(() -> keys.get("a"))
+            assertThatThrownBy(() -> TestKeys.get(keys, "a"))
                     .isInstanceOfSatisfying(
                             EtcdException.class,
                             e -> assertThat(e.kind()).isEqualTo(EtcdException.Kind.DEADLINE));

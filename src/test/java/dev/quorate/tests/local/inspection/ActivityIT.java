@@ -17,7 +17,9 @@ import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.etcd.grpc.TestKeys;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.TestServices;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -45,7 +47,7 @@ class ActivityIT {
     private final Instant start = Instant.now();
 
     private Services services() {
-        return Services.system(quorate.environment(), InstantSource.system());
+        return TestServices.system(quorate.environment(), InstantSource.system());
     }
 
     private static <T> T until(Callable<T> value, Predicate<T> condition) {
@@ -124,8 +126,8 @@ class ActivityIT {
             assertThat(plan.point().orElseThrow().loss())
                     .startsWith("revisions 32 to 53 (22 changes)");
             run(plan.commands().getFirst());
-            assertThat(keys.count("/customers/")).isEqualTo(30);
-            assertThat(keys.get("/customers/eu/25")).contains("changed".getBytes(UTF_8));
+            assertThat(TestKeys.count(keys, "/customers/")).isEqualTo(30);
+            assertThat(TestKeys.get(keys, "/customers/eu/25")).contains("changed".getBytes(UTF_8));
             run(plan.commands().getLast());
 
             var tooEarly = activity.planAt(NAME, start.minusSeconds(3600));
@@ -199,7 +201,7 @@ class ActivityIT {
                     .hasSize(10);
             run(plan.commands().getFirst());
             run(plan.commands().get(2));
-            assertThat(keys.count("/registry/")).isEqualTo(4);
+            assertThat(TestKeys.count(keys, "/registry/")).isEqualTo(4);
         }
     }
 

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.quorate.Clock;
 import dev.quorate.backup.archiver.ArchiveSettings;
+import dev.quorate.backup.archiver.ChangeListener;
 import dev.quorate.backup.archiver.ClusterArchiver;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.status.ArchiverStatus.State;
@@ -90,7 +91,7 @@ final class ArchivedCluster implements AutoCloseable {
                         cluster,
                         keys,
                         store,
-                        ClusterArchiver.of(cluster, place, settings));
+                        ClusterArchiver.of(cluster, place, settings, ChangeListener.NONE));
         fixture.awaitStreaming();
         return fixture;
     }

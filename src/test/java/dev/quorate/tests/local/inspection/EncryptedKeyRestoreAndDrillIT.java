@@ -2,6 +2,7 @@ package dev.quorate.tests.local.inspection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.etcd.grpc.TestKeys;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.MemberProcess;
 
@@ -74,11 +75,11 @@ class EncryptedKeyRestoreAndDrillIT {
 
         fixture.quorate.run(without.toArray(String[]::new)).expectRefusal(12, "--identity");
         run(encryption.unrelatedIdentity(), keys).expectRefusal(12, "--identity");
-        assertThat(fixture.keys.count("config/")).isZero();
+        assertThat(TestKeys.count(fixture.keys, "config/")).isZero();
 
         run(encryption.identity(), keys).expect(0);
-        assertThat(fixture.keys.count("config/")).isEqualTo(KEYS);
-        assertThat(fixture.keys.get("config/3")).contains(value(3));
+        assertThat(TestKeys.count(fixture.keys, "config/")).isEqualTo(KEYS);
+        assertThat(TestKeys.get(fixture.keys, "config/3")).contains(value(3));
     }
 
     @Test

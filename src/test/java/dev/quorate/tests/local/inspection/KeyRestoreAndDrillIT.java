@@ -3,6 +3,7 @@ package dev.quorate.tests.local.inspection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.quorate.manager.etcd.grpc.TestKeys;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.MemberProcess;
 
@@ -118,12 +119,12 @@ class KeyRestoreAndDrillIT {
                 .contains("1 key that had a lease", "app/lock");
         var result = restoreKeys("--prefix app/ --yes -o json" + target).expect(0).json();
         assertThat(result.path("leftOut")).hasToString("[\"app/lock\"]");
-        assertThat(fixture.keys.get("app/setting")).contains(value("on"));
-        assertThat(fixture.keys.get("app/lock")).isEmpty();
+        assertThat(TestKeys.get(fixture.keys, "app/setting")).contains(value("on"));
+        assertThat(TestKeys.get(fixture.keys, "app/lock")).isEmpty();
 
         assertThat(restoreKeys("--key app/lock --yes" + target).expect(0).err())
                 .contains("will not expire");
-        assertThat(fixture.keys.get("app/lock")).contains(value("holder"));
+        assertThat(TestKeys.get(fixture.keys, "app/lock")).contains(value("holder"));
     }
 
     private static CommandRun restoreKeys(String options) throws Exception {
@@ -140,7 +141,7 @@ class KeyRestoreAndDrillIT {
                 .run(keys("--into", ArchivedCluster.NAME, "--yes", "--on-conflict", "fail"))
                 .expectRefusal(6, "config/0");
 
-        assertThat(fixture.keys.count("config/")).isEqualTo(3);
+        assertThat(TestKeys.count(fixture.keys, "config/")).isEqualTo(3);
     }
 
     @Test
@@ -162,14 +163,14 @@ class KeyRestoreAndDrillIT {
         assertThat(outcome.path("written").asLong()).isEqualTo(KEYS - 2);
         assertThat(outcome.path("same").asLong()).isEqualTo(1);
         assertThat(outcome.path("skipped").asLong()).isEqualTo(1);
-        assertThat(fixture.keys.get("config/0")).contains(value("new"));
-        assertThat(fixture.keys.get("config/7")).contains(value("old 7"));
-        assertThat(fixture.keys.get("other")).contains(value("changed"));
+        assertThat(TestKeys.get(fixture.keys, "config/0")).contains(value("new"));
+        assertThat(TestKeys.get(fixture.keys, "config/7")).contains(value("old 7"));
+        assertThat(TestKeys.get(fixture.keys, "other")).contains(value("changed"));
         fixture.quorate.succeed(
                 keys("--into", ArchivedCluster.NAME, "--on-conflict", "overwrite", "--yes"));
-        assertThat(fixture.keys.get("config/0")).contains(value("old 0"));
-        assertThat(fixture.keys.get("config/since")).contains(value("since"));
-        assertThat(fixture.keys.get("other")).contains(value("changed"));
+        assertThat(TestKeys.get(fixture.keys, "config/0")).contains(value("old 0"));
+        assertThat(TestKeys.get(fixture.keys, "config/since")).contains(value("since"));
+        assertThat(TestKeys.get(fixture.keys, "other")).contains(value("changed"));
         assertThat(
                         fixture.quorate
                                 .succeed("cluster", "history", ArchivedCluster.NAME, "--steps")

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.drill.KitCheck;
 import dev.quorate.app.kit.RecoveryKit;
-import dev.quorate.app.wiring.Services;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.CreatedCluster;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.MemberProcess;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.RunningCommand;
+import dev.quorate.tests.support.TestServices;
 
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -85,7 +85,7 @@ class KitDrillIT {
         InstantSource later = () -> Instant.now().plus(Duration.ofHours(3));
         RecoveryKit kit = RecoveryKit.read(Path.of(drill[3]));
         KitCheck.Result stale =
-                Services.system(Map.of("QUORATE_HOME", empty.toString()), later)
+                TestServices.system(Map.of("QUORATE_HOME", empty.toString()), later)
                         .kitCheck()
                         .check(kit, kit.store(), ProgressListener.NONE);
         assertThat(stale.complete()).isFalse();
@@ -137,7 +137,7 @@ class KitDrillIT {
         ProcessHandle.of(daemon.pid()).orElseThrow().destroy();
         daemon.await().expect(0);
         // `daemon install` does this, and then restarts the unit.
-        Services.system(quorate.environment(), InstantSource.system())
+        TestServices.system(quorate.environment(), InstantSource.system())
                 .daemonIdentities()
                 .save(RecoveryKit.read(kit));
         quorate.start("daemon", "run", "--listen", "off");

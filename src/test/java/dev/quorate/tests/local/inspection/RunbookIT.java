@@ -7,6 +7,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.etcd.grpc.TestKeys;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.support.InProcessCli;
@@ -196,9 +197,9 @@ class RunbookIT {
 
             revisionBeforeDelete = before;
             var keys = with(with(deleted.get(2), "--prefix", "app/"), "--to-revision", before);
-            assertThat(fixture.keys.count("app/")).isZero();
+            assertThat(TestKeys.count(fixture.keys, "app/")).isZero();
             execute(keys);
-            assertThat(fixture.keys.get("app/2")).contains(value("kept 2"));
+            assertThat(TestKeys.get(fixture.keys, "app/2")).contains(value("kept 2"));
             assertThat(
                             fixture.quorate
                                     .succeed("cluster", "history", ArchivedCluster.NAME, "--steps")
@@ -350,7 +351,8 @@ class RunbookIT {
                                 cluster.spec().hosts().stream().map(Observer::endpoint).toList(),
                                 ManagedCluster.tls(cluster.pki()),
                                 DEADLINE)) {
-            assertThat(keys.get(key)).contains(value("kept " + key.substring(key.length() - 1)));
+            assertThat(TestKeys.get(keys, key))
+                    .contains(value("kept " + key.substring(key.length() - 1)));
         }
     }
 

@@ -4,12 +4,12 @@ import static dev.quorate.tests.local.adoption.AdoptedEtcd.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.tests.local.adoption.AdoptedEtcd;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.TestServices;
 import dev.quorate.tests.support.hosts.ControlPlane;
 
 import org.junit.jupiter.api.AfterAll;
@@ -174,7 +174,7 @@ class KubeRestoreIT {
         var start = Instant.now();
         delete("namespace", "spike");
         var activity =
-                Services.system(quorate.environment(), InstantSource.system())
+                TestServices.system(quorate.environment(), InstantSource.system())
                         .activity(AgeIdentities.NONE);
 
         var plan =
@@ -203,7 +203,7 @@ class KubeRestoreIT {
         var start = Instant.now();
         delete("role", name, "-n", "hostile");
         var activity =
-                Services.system(quorate.environment(), InstantSource.system())
+                TestServices.system(quorate.environment(), InstantSource.system())
                         .activity(AgeIdentities.NONE);
 
         var plan =

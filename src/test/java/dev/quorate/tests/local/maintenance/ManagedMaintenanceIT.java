@@ -5,14 +5,15 @@ import static dev.quorate.tests.local.maintenance.Databases.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.app.wiring.Services;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.etcd.grpc.TestKeys;
 import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.CreatedCluster;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.RecordingWriter;
+import dev.quorate.tests.support.TestServices;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -123,14 +124,14 @@ class ManagedMaintenanceIT {
                 .allMatch(each ->
                         each.path("succeeded").asInt() > 0
                                 && each.path("p99Millis").asDouble() > 0);
-        assertThat(client.count("/quorate-loadtest/")).isZero();
+        assertThat(TestKeys.count(client, "/quorate-loadtest/")).isZero();
         assertThat(CreatedCluster.each(cluster.status(), "state")).containsOnly("healthy");
     }
 
     @Test
     void defragmentsNothingDuringSnapshot() throws Exception {
         try (var opened =
-                        Services.system(QUORATE.environment(), InstantSource.system())
+                        TestServices.system(QUORATE.environment(), InstantSource.system())
                                 .clusters()
                                 .open("prod");
                 var _ = opened.lock(Role.BACKUP, "backup now", "ann")) {
@@ -165,10 +166,14 @@ class ManagedMaintenanceIT {
     void keysOfKilledLoadTestExpire() throws Exception {
         var test =
                 QUORATE.start("cluster loadtest -c prod --rate 10 --duration 1m --yes".split(" "));
-        assertThat(test.awaitCondition(() -> client.count("/quorate-loadtest/") > 0)).isTrue();
+        assertThat(test.awaitCondition(() -> TestKeys.count(client, "/quorate-loadtest/") > 0))
+                .isTrue();
         test.kill();
 
-        await("the lease to expire", () -> client.count("/quorate-loadtest/"), keys -> keys == 0);
+        await(
+                "the lease to expire",
+                () -> TestKeys.count(client, "/quorate-loadtest/"),
+                keys -> keys == 0);
     }
 
     @Test

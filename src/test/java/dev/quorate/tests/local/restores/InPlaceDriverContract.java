@@ -9,6 +9,7 @@ import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.etcd.grpc.TestKeys;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.release.EtcdBinaries;
@@ -22,6 +23,7 @@ import dev.quorate.tests.support.AdoptedRelease;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.TestServices;
 import dev.quorate.tests.support.Volume;
 
 import org.junit.jupiter.api.Test;
@@ -110,7 +112,7 @@ public abstract class InPlaceDriverContract {
     private Services services(Map<String, String> variables) {
         var all = new HashMap<>(environment());
         all.putAll(variables);
-        return Services.system(all, InstantSource.system());
+        return TestServices.system(all, InstantSource.system());
     }
 
     private void assertRefusedAlike(Obstacle obstacle, Map<String, String> variables)
@@ -147,7 +149,7 @@ public abstract class InPlaceDriverContract {
     @Test
     void reportsEveryPhaseAndRepeatsItWithoutHarm(@TempDir Path directory) throws Exception {
         start();
-        var services = Services.system(environment(), InstantSource.system());
+        var services = TestServices.system(environment(), InstantSource.system());
         try (var cluster = services.clusters().open("prod");
                 var keys =
                         KeyValueClient.of(cluster.endpoints(), cluster.credentials(), DEADLINE)) {
@@ -183,10 +185,10 @@ public abstract class InPlaceDriverContract {
             for (var endpoint : cluster.endpoints()) {
                 try (var keys =
                         KeyValueClient.of(List.of(endpoint), cluster.credentials(), DEADLINE)) {
-                    assertThat(keys.get("contract").orElseThrow())
+                    assertThat(TestKeys.get(keys, "contract").orElseThrow())
                             .asString(StandardCharsets.UTF_8)
                             .isEqualTo("restored");
-                    assertThat(keys.get("after-backup")).isEmpty();
+                    assertThat(TestKeys.get(keys, "after-backup")).isEmpty();
                 }
             }
         }

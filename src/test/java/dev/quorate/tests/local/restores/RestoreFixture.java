@@ -7,7 +7,9 @@ import com.google.protobuf.ByteString;
 
 import dev.quorate.Clock;
 import dev.quorate.backup.archiver.ArchiveSettings;
+import dev.quorate.backup.archiver.ChangeListener;
 import dev.quorate.backup.archiver.ClusterArchiver;
+import dev.quorate.backup.archiver.TestArchiveSettings;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.Stores;
@@ -65,10 +67,12 @@ final class RestoreFixture implements AutoCloseable {
 
     /// Uses intervals much shorter than in production, and samples HashKV continuously.
     private static final ArchiveSettings SETTINGS =
-            ArchiveSettings.DEFAULT
-                    .withFlush(Duration.ofMillis(150), 16 << 10)
-                    .withPolling(Duration.ofMillis(150), Duration.ofMillis(500))
-                    .withLists(Duration.ofMillis(500));
+            TestArchiveSettings.withLists(
+                    TestArchiveSettings.withPolling(
+                            ArchiveSettings.DEFAULT.withFlush(Duration.ofMillis(150), 16 << 10),
+                            Duration.ofMillis(150),
+                            Duration.ofMillis(500)),
+                    Duration.ofMillis(500));
 
     private static final JsonMapper JSON = new JsonMapper();
 
@@ -135,7 +139,8 @@ final class RestoreFixture implements AutoCloseable {
                                 "test",
                                 () -> {},
                                 Clock.of(InstantSource.system())),
-                        settings);
+                        settings,
+                        ChangeListener.NONE);
         var thread =
                 Thread.ofVirtual()
                         .start(() -> {

@@ -7,6 +7,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.etcd.grpc.TestKeys;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.S3Address;
@@ -131,7 +132,7 @@ class RestoreIT {
             assertThat(restored.get("revision").asLong())
                     .isEqualTo(backup.get("revision").asLong() + 1_000_000_000L);
             for (int i = 0; i < KEYS; i++) {
-                assertThat(values.get("key/" + i)).hasValue(value(i));
+                assertThat(TestKeys.get(values, "key/" + i)).hasValue(value(i));
             }
             assertThat(values.put("after", value(0)))
                     .isEqualTo(restored.get("revision").asLong() + 1);

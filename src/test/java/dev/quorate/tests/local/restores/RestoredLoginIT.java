@@ -20,6 +20,7 @@ import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.tests.local.adoption.AdoptedEtcd;
 import dev.quorate.tests.support.Etcdctl;
 import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.TestServices;
 import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.AfterEach;
@@ -175,7 +176,7 @@ class RestoredLoginIT {
     }
 
     private Services services() throws IOException {
-        return Services.system(quorate.environment(), InstantSource.system());
+        return TestServices.system(quorate.environment(), InstantSource.system());
     }
 
     private RestoredLogin.Planned plan(boolean continued) throws Exception {

@@ -12,6 +12,7 @@ import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.etcd.grpc.TestKeys;
 import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.tests.support.EtcdProcess;
 import dev.quorate.tests.support.EtcdProcesses;
@@ -129,7 +130,10 @@ class ReaderAgainstEtcdIT {
         }
         var revision = etcd.probe(member.endpoint(), DEADLINE).status().orElseThrow().revision();
         return new Saved(
-                file, revision, keys.count(""), etcd.hash(member.endpoint(), revision, DEADLINE));
+                file,
+                revision,
+                TestKeys.count(keys, ""),
+                etcd.hash(member.endpoint(), revision, DEADLINE));
     }
 
     private static void expectEqual(Saved saved, List<MemberHash> samples) throws Exception {

@@ -7,10 +7,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Problem;
-import dev.quorate.app.wiring.Services;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.StateStore.Durability;
+import dev.quorate.tests.support.TestServices;
 import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.Test;
@@ -70,7 +70,7 @@ class CachedEtcdStateStoreIT extends EtcdStateContract {
                         "3.6.16", directory.resolve("etcd"), 3, UnmanagedEtcd.Transport.PLAIN)) {
             var addresses = three.endpoints().stream().map(Object::toString).toList();
             var services =
-                    Services.system(
+                    TestServices.system(
                             Map.of(
                                     "QUORATE_HOME",
                                     directory.resolve("a").toString(),
@@ -122,7 +122,7 @@ class CachedEtcdStateStoreIT extends EtcdStateContract {
                         UnmanagedEtcd.Transport.PLAIN,
                         "--quota-backend-bytes=500000")) {
             var services =
-                    Services.system(
+                    TestServices.system(
                             Map.of(
                                     "QUORATE_HOME",
                                     directory.resolve("a").toString(),

@@ -11,6 +11,7 @@ import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.StateStore.Durability;
 import dev.quorate.tests.support.StateEtcd;
+import dev.quorate.tests.support.TestServices;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -54,7 +55,7 @@ abstract class EtcdStateContract extends StateStoreContract {
     StateStore open(String manager) throws IOException {
         var variables = new HashMap<>(state.variables(prefix));
         variables.put("QUORATE_HOME", directory.resolve(manager).toString());
-        managers.add(Services.system(variables, InstantSource.system()));
+        managers.add(TestServices.system(variables, InstantSource.system()));
         return managers.getLast().clusters().managerState().stateStore();
     }
 

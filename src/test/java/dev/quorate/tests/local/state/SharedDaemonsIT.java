@@ -23,6 +23,7 @@ import dev.quorate.tests.support.RecordingWriter;
 import dev.quorate.tests.support.Relay;
 import dev.quorate.tests.support.RunningCommand;
 import dev.quorate.tests.support.StateEtcd;
+import dev.quorate.tests.support.TestServices;
 import dev.quorate.tests.support.UnmanagedEtcd;
 import dev.quorate.tests.support.UnmanagedEtcd.Transport;
 
@@ -554,7 +555,7 @@ class SharedDaemonsIT {
     private Services context() {
         var variables = new HashMap<>(state.variables());
         variables.putAll(first.environment());
-        return Services.system(variables, InstantSource.system());
+        return TestServices.system(variables, InstantSource.system());
     }
 
     private void addOperations(int count) throws IOException {

@@ -24,6 +24,7 @@ import dev.quorate.tests.local.adoption.AdoptedEtcd;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.StateEtcd;
+import dev.quorate.tests.support.TestServices;
 import dev.quorate.tests.support.UnmanagedEtcd;
 
 import org.junit.jupiter.api.AfterAll;
@@ -428,7 +429,7 @@ class SharedStateCommandsIT {
     private Services context(String machine, String prefix) {
         var variables = new HashMap<>(state.variables(prefix));
         variables.put("QUORATE_HOME", directory.resolve(machine).toString());
-        return Services.system(variables, InstantSource.system());
+        return TestServices.system(variables, InstantSource.system());
     }
 
     private String spec(String address, int clientPort) throws IOException {

@@ -17,6 +17,7 @@ import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.S3Keys;
 import dev.quorate.backup.store.StoreProcess;
 import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.backup.store.TestStoreSettings;
 import dev.quorate.certs.AlternativeName;
 import dev.quorate.certs.CertificateAuthority;
 import dev.quorate.certs.CertificateRequest;
@@ -77,7 +78,8 @@ class S3AccessIT {
         var options = new S3Options(Optional.of(endpoint), Optional.empty(), pathStyle, caFile);
         return Stores.open(
                 new S3Address(bucket, "access", options),
-                StoreSettings.DEFAULT.withKeys(keys).withRetries(2, Duration.ofSeconds(20)));
+                TestStoreSettings.withKeys(StoreSettings.DEFAULT, keys)
+                        .withRetries(2, Duration.ofSeconds(20)));
     }
 
     private static BackupStore open(URI endpoint, Optional<Path> caFile) {

@@ -11,6 +11,7 @@ import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.S3Keys;
 import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.backup.store.TestStoreSettings;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.S3Address;
 import dev.quorate.manager.spec.value.S3Options;
@@ -54,7 +55,9 @@ class StoreTrialIT {
     private static final FaultyProxy.Behavior DENY = _ -> new Action.Answer(403, "AccessDenied");
     private static final StoreOpener STORES =
             (address, settings) ->
-                    Stores.open(address, settings.withKeys(new S3Keys("any", "any")));
+                    Stores.open(
+                            address,
+                            TestStoreSettings.withKeys(settings, new S3Keys("any", "any")));
 
     private final S3Server server;
     private final FaultyProxy proxy;

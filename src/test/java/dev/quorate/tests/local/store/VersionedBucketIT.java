@@ -15,6 +15,7 @@ import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.S3Keys;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.backup.store.TestStoreSettings;
 import dev.quorate.manager.spec.value.S3Options;
 import dev.quorate.tests.support.FaultyProxy;
 import dev.quorate.tests.support.MinioServer;
@@ -63,7 +64,7 @@ class VersionedBucketIT {
     private BackupStore open(S3Options options, Optional<Instant> time) {
         return Stores.open(
                 options.address("s3://bucket/etcd").asOf(time),
-                StoreSettings.DEFAULT.withKeys(MinioServer.ROOT));
+                TestStoreSettings.withKeys(StoreSettings.DEFAULT, MinioServer.ROOT));
     }
 
     private void put(String name, String content) {
@@ -98,7 +99,7 @@ class VersionedBucketIT {
                 (address, settings) ->
                         Stores.open(
                                 address,
-                                settings.withKeys(MinioServer.ROOT)
+                                TestStoreSettings.withKeys(settings, MinioServer.ROOT)
                                         .withRetries(1, Duration.ofSeconds(30)));
         var warnings = new ArrayList<String>();
 
@@ -155,7 +156,8 @@ class VersionedBucketIT {
                 var denied =
                         Stores.open(
                                 options().address("s3://bucket"),
-                                StoreSettings.DEFAULT.withKeys(new S3Keys("unknown", "unknown")))) {
+                                TestStoreSettings.withKeys(
+                                        StoreSettings.DEFAULT, new S3Keys("unknown", "unknown")))) {
             assertThat(store.protection().text()).isEqualTo("not versioned");
             assertThatThrownBy(() -> past.list(""))
                     .hasMessageContaining("the bucket is not versioned");
@@ -228,7 +230,9 @@ class VersionedBucketIT {
         var warnings = new ArrayList<String>();
 
         new StoreTrial(
-                        (at, settings) -> Stores.open(at, settings.withKeys(MinioServer.ROOT)),
+                        (at, settings) ->
+                                Stores.open(
+                                        at, TestStoreSettings.withKeys(settings, MinioServer.ROOT)),
                         address,
                         "dev")
                 .run(new WarningCollector(warnings));
@@ -267,7 +271,10 @@ class VersionedBucketIT {
                             Optional.empty());
 
             new StoreTrial(
-                            (at, settings) -> Stores.open(at, settings.withKeys(MinioServer.ROOT)),
+                            (at, settings) ->
+                                    Stores.open(
+                                            at,
+                                            TestStoreSettings.withKeys(settings, MinioServer.ROOT)),
                             options.address("s3://bucket"),
                             "dev")
                     .run(new WarningCollector(warnings));

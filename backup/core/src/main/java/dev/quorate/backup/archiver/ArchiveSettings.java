@@ -66,46 +66,4 @@ public record ArchiveSettings(
                 timeout,
                 retryDelay);
     }
-
-    public ArchiveSettings withLimits(long spoolBytes, long catchUpRevisions) {
-        return new ArchiveSettings(
-                flushEvery,
-                Math.min(flushBytes, spoolBytes),
-                mergeSegments,
-                spoolBytes,
-                catchUpRevisions,
-                pollEvery,
-                sampleEvery,
-                listEvery,
-                timeout,
-                retryDelay);
-    }
-
-    public ArchiveSettings withPolling(Duration poll, Duration sample) {
-        return new ArchiveSettings(
-                flushEvery,
-                flushBytes,
-                mergeSegments,
-                spoolBytesMax,
-                catchUpRevisionsMax,
-                poll,
-                sample,
-                listEvery,
-                timeout,
-                retryDelay);
-    }
-
-    public ArchiveSettings withLists(Duration every) {
-        return new ArchiveSettings(
-                flushEvery,
-                flushBytes,
-                mergeSegments,
-                spoolBytesMax,
-                catchUpRevisionsMax,
-                pollEvery,
-                sampleEvery,
-                every,
-                timeout,
-                retryDelay);
-    }
 }

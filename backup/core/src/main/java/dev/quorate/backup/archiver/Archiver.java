@@ -102,10 +102,6 @@ public final class Archiver {
     /// Whether the current chain has been connected before.
     private boolean reconnecting;
 
-    public Archiver(ArchiverSetup setup) {
-        this(setup, ChangeListener.NONE);
-    }
-
     public Archiver(ArchiverSetup setup, ChangeListener listener) {
         this.listener = listener;
         this.setup = setup;

@@ -70,13 +70,8 @@ public final class ClusterArchiver implements AutoCloseable {
     /// of the lineage.
     ///
     /// @param cluster closed by the caller
+    /// @param listener also gets the changes
     /// @throws dev.quorate.OperatorException if the cluster is unreachable or has no quorum
-    public static ClusterArchiver of(Cluster cluster, Context context, ArchiveSettings settings)
-            throws IOException, InterruptedException {
-        return of(cluster, context, settings, ChangeListener.NONE);
-    }
-
-    /// Creates an archiver that also passes the changes to a listener.
     public static ClusterArchiver of(
             Cluster cluster, Context context, ArchiveSettings settings, ChangeListener listener)
             throws IOException, InterruptedException {

@@ -2,7 +2,6 @@ package dev.quorate.backup.inspect;
 
 import dev.quorate.backup.format.LineageId;
 
-import java.time.Duration;
 import java.time.Instant;
 
 /// A burst of deletions in one group of keys.
@@ -27,9 +26,5 @@ public record MassDeletion(
     /// deleted during the burst.
     public long revisionBefore() {
         return firstRevision - 1;
-    }
-
-    public Duration took() {
-        return Duration.between(from, until);
     }
 }

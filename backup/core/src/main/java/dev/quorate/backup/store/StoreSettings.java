@@ -60,19 +60,6 @@ public record StoreSettings(
         }
     }
 
-    public StoreSettings withKeys(S3Keys chosen) {
-        return new StoreSettings(
-                Optional.of(chosen),
-                partBytes,
-                partsInFlight,
-                attempts,
-                attemptTimeout,
-                callTimeout,
-                abandonedAfter,
-                specOf,
-                saved);
-    }
-
     /// Returns a copy whose errors refer to the spec of this cluster instead of flags.
     public StoreSettings fromSpecOf(String cluster) {
         return new StoreSettings(

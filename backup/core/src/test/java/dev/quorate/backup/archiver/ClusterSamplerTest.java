@@ -127,8 +127,8 @@ class ClusterSamplerTest {
                                 _ -> {},
                                 InstantSource.system()),
                         () -> {},
-                        ArchiveSettings.DEFAULT.withPolling(
-                                Duration.ofMillis(1), Duration.ofDays(1)),
+                        TestArchiveSettings.withPolling(
+                                ArchiveSettings.DEFAULT, Duration.ofMillis(1), Duration.ofDays(1)),
                         progress,
                         Clock.of(InstantSource.system()));
         var thread = begin(sampler::run);
@@ -180,8 +180,8 @@ class ClusterSamplerTest {
                                 _ -> {},
                                 InstantSource.system()),
                         () -> {},
-                        ArchiveSettings.DEFAULT.withPolling(
-                                Duration.ofMillis(1), Duration.ofDays(1)),
+                        TestArchiveSettings.withPolling(
+                                ArchiveSettings.DEFAULT, Duration.ofMillis(1), Duration.ofDays(1)),
                         progress,
                         Clock.of(InstantSource.system()));
 

@@ -26,7 +26,7 @@ class LeaseTtlFetcherTest {
             new LeaseTtlFetcher(
                     etcd,
                     InstantSource.fixed(NOON),
-                    ArchiveSettings.DEFAULT.withLists(Duration.ofMillis(1)));
+                    TestArchiveSettings.withLists(ArchiveSettings.DEFAULT, Duration.ofMillis(1)));
     private final Thread thread = Thread.ofVirtual().unstarted(this::answer);
 
     private void answer() {

@@ -11,7 +11,7 @@ public final class SteppedArchiver {
     private final Archiver archiver;
 
     public SteppedArchiver(ArchiverSetup setup) {
-        this(new Archiver(setup));
+        this(new Archiver(setup, ChangeListener.NONE));
     }
 
     public SteppedArchiver(Archiver archiver) {

@@ -48,7 +48,7 @@ class MassDeletionDetectorTest {
                         KeyText.of(burst.prefix()),
                         burst.firstRevision(),
                         burst.lastRevision(),
-                        burst.took().toMillis());
+                        Duration.between(burst.from(), burst.until()).toMillis());
     }
 
     @Test

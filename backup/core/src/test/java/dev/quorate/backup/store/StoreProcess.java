@@ -79,7 +79,7 @@ public final class StoreProcess {
                 Optional.ofNullable(System.getenv(KEYS_OF_THE_STORE))
                         .map(pair -> pair.split(" ", 2))
                         .map(pair -> new S3Keys(pair[0], pair[1]))
-                        .map(StoreSettings.DEFAULT::withKeys)
+                        .map(given -> TestStoreSettings.withKeys(StoreSettings.DEFAULT, given))
                         .orElse(StoreSettings.DEFAULT);
         return Stores.open(StoreAddress.fromSettings(address), settings);
     }

@@ -61,6 +61,6 @@ public final class LocalS3 {
                         Optional.empty());
         return Stores.open(
                 new S3Address("backups", "", options),
-                StoreSettings.DEFAULT.withKeys(new S3Keys("key", "secret")));
+                TestStoreSettings.withKeys(StoreSettings.DEFAULT, new S3Keys("key", "secret")));
     }
 }

@@ -1,5 +1,7 @@
 package dev.quorate.cli.cluster;
 
+import static dev.quorate.ShellText.singleQuoted;
+
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.output.ExitCode;
@@ -36,14 +38,9 @@ public final class ClusterEnvCommand extends BaseCommand {
             var directory = service.etcdctlDirectory(cluster, terminal);
             service.etcdctlVariables(cluster)
                     .forEach((key, value) ->
-                            terminal.data("export %s=%s".formatted(key, quoted(value))));
-            terminal.data("export PATH=%s:\"$PATH\"".formatted(quoted(directory.toString())));
+                            terminal.data("export %s=%s".formatted(key, singleQuoted(value))));
+            terminal.data("export PATH=%s:\"$PATH\"".formatted(singleQuoted(directory.toString())));
         }
         return ExitCode.DONE;
-    }
-
-    /// Quotes a value for a POSIX shell, which expands nothing inside single quotes.
-    private static String quoted(String value) {
-        return "'" + value.replace("'", "'\\''") + "'";
     }
 }

@@ -38,6 +38,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -130,9 +132,10 @@ class CertsRenewCommandTest {
     void renewalLeavesAnInterruptedOperationOpen() throws IOException {
         try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
             var journal = cluster.state().journal();
-            var intent = new Intent.Destroy();
+            var intent = new Intent.Destroy(List.of());
             var id = journal.nextId(intent, Instant.now());
-            journal.begin(id, intent, "ann", "cluster destroy dev", 1, Instant.now());
+            journal.begin(
+                    id, intent, Optional.empty(), "ann", "cluster destroy dev", 1, Instant.now());
 
             var renewal = shell.run("certs", "renew", "-c", "dev", "--all", "--yes");
 

@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 class ClusterHistoryTest {
     private static final String COMMAND = "member stop dev-1 dev-2 dev-3 -c dev " + "x".repeat(40);
@@ -38,7 +39,14 @@ class ClusterHistoryTest {
             var intent = new Intent.Reconcile();
             cluster.state()
                     .journal()
-                    .begin(Journal.id(intent, now), intent, "a".repeat(32), COMMAND, 1, now)
+                    .begin(
+                            Journal.id(intent, now),
+                            intent,
+                            Optional.empty(),
+                            "a".repeat(32),
+                            COMMAND,
+                            1,
+                            now)
                     .close(RESULT, now);
         }
 
@@ -65,7 +73,14 @@ class ClusterHistoryTest {
             Journal.Writer repair =
                     cluster.state()
                             .journal()
-                            .begin(Journal.id(intent, now), intent, "daemon", "repair", 1, now);
+                            .begin(
+                                    Journal.id(intent, now),
+                                    intent,
+                                    Optional.empty(),
+                                    "daemon",
+                                    "repair",
+                                    1,
+                                    now);
             repair.done(new PlanStep.RemoveMember(new MemberId(3), "dev-3"), Map.of(), now);
             repair.done(new PlanStep.AddLearner("h3", "dev-4", "https://h3:2380"), Map.of(), now);
             repair.done(new PlanStep.PromoteLearner(new MemberId(4), "dev-4"), Map.of(), now);

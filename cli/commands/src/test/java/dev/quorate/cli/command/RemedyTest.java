@@ -288,7 +288,7 @@ class RemedyTest {
         var now = Instant.now();
         cluster.state()
                 .journal()
-                .begin(Journal.id(intent, now), intent, "ann", command, 1, now)
+                .begin(Journal.id(intent, now), intent, Optional.empty(), "ann", command, 1, now)
                 .intent(new PlanStep.StopMember("local-1", "dev-1"), "", now);
     }
 
@@ -340,7 +340,14 @@ class RemedyTest {
             var now = Instant.now();
             var intent = new Intent.Restore(new Incarnation("dev-1"), List.of());
             unproven.journal()
-                    .begin(Journal.id(intent, now), intent, "ann", "restore run", 1, now)
+                    .begin(
+                            Journal.id(intent, now),
+                            intent,
+                            Optional.empty(),
+                            "ann",
+                            "restore run",
+                            1,
+                            now)
                     .close("restored", List.of(MemberId.parse("8e9e05c52164694d")), now);
         }
 
@@ -506,6 +513,7 @@ class RemedyTest {
                             .begin(
                                     Journal.id(intent, now),
                                     intent,
+                                    Optional.empty(),
                                     "ann",
                                     "cluster apply -c dev",
                                     1,

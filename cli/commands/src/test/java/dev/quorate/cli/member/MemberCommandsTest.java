@@ -34,6 +34,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /// Tests the checks and plans that precede any change to a member, against fake members.
 class MemberCommandsTest {
@@ -141,7 +142,14 @@ class MemberCommandsTest {
         var intent = new Intent.Reconcile();
         return cluster.state()
                 .journal()
-                .begin(Journal.id(intent, now), intent, "ann", "member add -c " + NAME, 1, now);
+                .begin(
+                        Journal.id(intent, now),
+                        intent,
+                        Optional.empty(),
+                        "ann",
+                        "member add -c " + NAME,
+                        1,
+                        now);
     }
 
     private void endAdditionAsDaemon(String result, List<MemberId> voters) throws IOException {

@@ -155,7 +155,9 @@ record ClusterFixture(StoredClusterState state, ManagedSpec spec) {
         for (var how : List.of("all is well", "refused: the quorum is lost")) {
             var at = how.startsWith("refused") ? NOW.plusSeconds(60) : NOW;
             var id = Journal.id(new Intent.Repair(), at);
-            var writer = journal.begin(id, new Intent.Repair(), "daemon", "heal", 1, at);
+            var writer =
+                    journal.begin(
+                            id, new Intent.Repair(), Optional.empty(), "daemon", "heal", 1, at);
             writer.end(
                     how.startsWith("refused")
                             ? JournalEntry.Outcome.REFUSED

@@ -31,8 +31,8 @@ import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.directory.ManagerState;
-import dev.quorate.web.Request;
 import dev.quorate.web.Response;
+import dev.quorate.web.TestRequests;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -337,7 +337,7 @@ class PagesTest {
 
     @Test
     void zoomCentersOnTheSelectionAndNeverEndsInTheFuture() {
-        var range = TimeRange.of(Request.of("/?range=1d"), NOW, Optional.empty());
+        var range = TimeRange.of(TestRequests.of("/?range=1d"), NOW, Optional.empty());
 
         assertThat(range.links(NOW, Optional.of(NOW.minus(Duration.ofHours(8))), "&at=x"))
                 .extracting(Frame.Link::url)
@@ -349,15 +349,16 @@ class PagesTest {
     @Test
     void defaultRangeBeginsWithTheDataAndKeepsDoingSoAfterARefresh() {
         Instant first = NOW.minusSeconds(3600);
-        TimeRange opened = TimeRange.of(Request.of("/"), NOW, Optional.of(first));
+        TimeRange opened = TimeRange.of(TestRequests.of("/"), NOW, Optional.of(first));
         TimeRange refreshed =
                 TimeRange.of(
-                        Request.of("/?" + opened.query()),
+                        TestRequests.of("/?" + opened.query()),
                         NOW.plusSeconds(600),
                         Optional.of(first));
 
         assertThat(List.of(opened.from(), refreshed.from())).containsOnly(first);
-        assertThat(TimeRange.of(Request.of("/"), NOW, Optional.of(NOW)).length()).hasMinutes(5);
+        assertThat(TimeRange.of(TestRequests.of("/"), NOW, Optional.of(NOW)).length())
+                .hasMinutes(5);
     }
 
     @Test
@@ -419,7 +420,7 @@ class PagesTest {
     @Test
     void emptyOverviewShowsHowToAddAClusterAndLoadsOnlyServedAssets() throws Exception {
         var pages = pages();
-        var html = pages.handle(Request.of("/")).text();
+        var html = body(pages.handle(TestRequests.of("/")));
 
         assertThat(html).contains("quorate cluster adopt -c prod --discover");
         var assets =
@@ -431,7 +432,7 @@ class PagesTest {
         assertThat(assets)
                 .hasSize(4)
                 .allSatisfy(asset ->
-                        assertThat(pages.handle(Request.of(asset)).status()).isEqualTo(200));
+                        assertThat(pages.handle(TestRequests.of(asset)).status()).isEqualTo(200));
     }
 
     @ParameterizedTest
@@ -439,13 +440,13 @@ class PagesTest {
     void clusterWithoutAProbeHasEveryPage(String page) throws Exception {
         new TestState(stateRoot).register("dev");
 
-        var response = pages().handle(Request.of("/clusters/dev" + page));
+        var response = pages().handle(TestRequests.of("/clusters/dev" + page));
 
         assertThat(response.status()).isEqualTo(200);
-        assertThat(text(response.text()))
+        assertThat(text(body(response)))
                 .contains("dev UNKNOWN", "The status is unknown", "quorate cluster status -c dev");
         // The content security policy would block these.
-        assertThat(response.text()).doesNotContain("style=", "<style", "onclick");
+        assertThat(body(response)).doesNotContain("style=", "<style", "onclick");
     }
 
     @Test
@@ -464,7 +465,7 @@ class PagesTest {
                 List.of(Condition.of(Reason.DISK_SLOW, MARKUP).withSince(NOW)),
                 NOW.plusSeconds(600));
 
-        String html = pages().handle(Request.of("/clusters/dev")).text();
+        String html = body(pages().handle(TestRequests.of("/clusters/dev")));
 
         assertThat(text(html))
                 .containsSubsequence(
@@ -486,8 +487,8 @@ class PagesTest {
         Response response = submitTime(typed);
 
         assertThat(response.status()).isEqualTo(200);
-        assertThat(text(response.text())).contains("Restore plan for 2026-03-01 11:30:00 UTC");
-        assertThat(response.text())
+        assertThat(text(body(response))).contains("Restore plan for 2026-03-01 11:30:00 UTC");
+        assertThat(body(response))
                 .contains(
                         "hx-get=\"/clusters/dev/plan?at=2026-03-01T11:30:00Z\"",
                         "hx-get=\"/clusters/dev/recovery?range=1h&amp;at=2026-03-01T11:30:00Z\"",
@@ -507,8 +508,8 @@ class PagesTest {
         Response response = submitTime(typed);
 
         assertThat(response.status()).isEqualTo(400);
-        assertThat(text(response.text())).containsSubsequence("Time (UTC)", "Error:", problem);
-        assertThat(response.text())
+        assertThat(text(body(response))).containsSubsequence("Time (UTC)", "Error:", problem);
+        assertThat(body(response))
                 .contains("name=\"time\" value=\"" + typed.replace("<", "&lt;"))
                 .doesNotContain("/plan?", "<script>");
     }
@@ -518,7 +519,7 @@ class PagesTest {
         Pages now = pages();
         return new Pages(now.live(), now.activity(), InstantSource.fixed(NOW))
                 .handle(
-                        Request.of(
+                        TestRequests.of(
                                 "/clusters/dev/recovery?range=1h&time="
                                         + URLEncoder.encode(typed, StandardCharsets.UTF_8)));
     }
@@ -542,12 +543,12 @@ class PagesTest {
                         "/clusters/dev?from=%2B1000000000-01-01T00:00:00Z",
                         400)
                 .forEach((url, status) ->
-                        assertThat(Request.of(url))
+                        assertThat(TestRequests.of(url))
                                 .as(url)
                                 .satisfies(request -> {
                                     var response = pages.handle(request);
                                     assertThat(response.status()).isEqualTo(status);
-                                    assertThat(response.text())
+                                    assertThat(body(response))
                                             .contains("Error:")
                                             .doesNotContain("hx-get");
                                 }));
@@ -576,10 +577,14 @@ class PagesTest {
     }
 
     private static String render(String template, Map<String, Object> parameters) {
-        return Pages.render(200, template, parameters).text();
+        return body(Pages.render(200, template, parameters));
     }
 
     private static String text(String html) {
         return html.replaceAll("<[^>]*>", " ").replaceAll("\\s+", " ");
+    }
+
+    private static String body(Response response) {
+        return new String(response.body(), StandardCharsets.UTF_8);
     }
 }

@@ -41,10 +41,6 @@ public final class DaemonLock implements AutoCloseable {
         return takenOver;
     }
 
-    public long epoch() {
-        return lock.epoch();
-    }
-
     /// Throws an [dev.quorate.OperatorException] if another daemon has taken over.
     public void check() throws IOException {
         if (!directory.stateStore().shared()) {

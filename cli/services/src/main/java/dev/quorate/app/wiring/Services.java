@@ -139,11 +139,6 @@ public final class Services {
         this.stores = SavedCredentials.on(machine(), ports.stores(), clusters);
     }
 
-    /// Returns the services with the real ports.
-    public static Services system(Map<String, String> variables, InstantSource clock) {
-        return new Services(variables, Ports.system(variables, clock));
-    }
-
     public Ports ports() {
         return ports;
     }

@@ -120,7 +120,14 @@ class JournalPrunerTest {
         }
         try (var lock = state.locks().take(Role.OPERATION, "member replace", "ops")) {
             assertThatThrownBy(this::prune).isInstanceOf(OperatorException.class);
-            journal.begin(journal.nextId(REPAIR, NOW), REPAIR, "ops", "repair", lock.epoch(), NOW);
+            journal.begin(
+                    journal.nextId(REPAIR, NOW),
+                    REPAIR,
+                    Optional.empty(),
+                    "ops",
+                    "repair",
+                    lock.epoch(),
+                    NOW);
         }
 
         prune();

@@ -2,8 +2,8 @@ package dev.quorate.app.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.app.TestState;
 import dev.quorate.app.kit.RecoveryKit;
-import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
 
 import org.junit.jupiter.api.Test;
@@ -40,7 +40,7 @@ class DaemonIdentitiesTest {
     @Test
     void keepsTheBackupIdentityOfEachKitAndNoEscrowIdentity() throws IOException {
         DaemonIdentities identities =
-                Services.system(
+                TestState.services(
                                 Map.of("QUORATE_HOME", root.resolve("home").toString()),
                                 InstantSource.system())
                         .daemonIdentities();

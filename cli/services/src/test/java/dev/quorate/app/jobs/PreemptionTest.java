@@ -19,7 +19,7 @@ class PreemptionTest {
 
     @Test
     void commandInterruptsTheJobAndGetsTheLock() throws Exception {
-        var locks = new FileLockManager(directory);
+        var locks = new FileLockManager(directory, () -> 0);
         var held = new CountDownLatch(1);
         Thread command;
         try (var _ = locks.takeYielding(Role.VERIFY, "the scheduled drill", "daemon");
@@ -50,7 +50,7 @@ class PreemptionTest {
 
     @Test
     void jobContinuesWhenNoCommandWaits() throws Exception {
-        var locks = new FileLockManager(directory);
+        var locks = new FileLockManager(directory, () -> 0);
         try (var _ = locks.takeYielding(Role.VERIFY, "the scheduled drill", "daemon");
                 var preemption = Preemption.watch(locks)) {
             assertThat(preemption.preempted()).isFalse();

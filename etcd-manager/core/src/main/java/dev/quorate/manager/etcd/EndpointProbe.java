@@ -41,10 +41,6 @@ public record EndpointProbe(
         return new EndpointProbe(Optional.empty(), false, false, List.of(), problem, kind);
     }
 
-    public boolean timedOut() {
-        return kind == EtcdException.Kind.DEADLINE;
-    }
-
     /// The response to Maintenance.Status, including its header. Sizes are in bytes.
     ///
     /// @param leader empty if this member knows no leader

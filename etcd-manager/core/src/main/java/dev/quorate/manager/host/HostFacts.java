@@ -58,42 +58,6 @@ public record HostFacts(
         returned = List.copyOf(returned);
     }
 
-    public HostFacts withReturned(List<String> names) {
-        return new HostFacts(
-                record,
-                process,
-                data,
-                freeBytes,
-                logTail,
-                failure,
-                logEnd,
-                writer,
-                otherVolume,
-                readOnly,
-                unit,
-                token,
-                names,
-                files);
-    }
-
-    public HostFacts withFiles(DataFiles listed) {
-        return new HostFacts(
-                record,
-                process,
-                data,
-                freeBytes,
-                logTail,
-                failure,
-                logEnd,
-                writer,
-                otherVolume,
-                readOnly,
-                unit,
-                token,
-                returned,
-                listed);
-    }
-
     /// Splits a log into lines and replaces control characters with `?`. Keeps tabs, unlike
     /// `Text.printable`, because Go indents stack traces with them.
     public static List<String> logLines(String log) {
@@ -164,24 +128,6 @@ public record HostFacts(
                 Optional.empty(),
                 "",
                 false);
-    }
-
-    public HostFacts withToken(Optional<FencingToken> recorded) {
-        return new HostFacts(
-                record,
-                process,
-                data,
-                freeBytes,
-                logTail,
-                failure,
-                logEnd,
-                writer,
-                otherVolume,
-                readOnly,
-                unit,
-                recorded,
-                returned,
-                files);
     }
 
     /// Returns the member record if it exists and is readable.

@@ -4,7 +4,6 @@ import dev.quorate.Problem;
 import dev.quorate.Remedy;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
-import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.HostFacts;
@@ -85,18 +84,6 @@ public final class Observer {
         /// Reporting to an operator. A server has no more time than both probes of its member, and
         /// silence is not confirmed from other servers.
         STATUS
-    }
-
-    public Observer(
-            Etcd etcd, Host hosts, InstantSource clock, FanOut fanOut, ExpectedFlags expected) {
-        this(
-                new Probes(etcd, Duration.ZERO),
-                hosts,
-                clock,
-                fanOut,
-                expected,
-                Optional::empty,
-                UnaryOperator.identity());
     }
 
     /// @param recordedClusterId provides etcd's cluster ID if no member record can be read

@@ -34,8 +34,8 @@ import java.util.Optional;
 /// stopped or in maintenance. It also skips running members, because a frozen process or a slow or
 /// full disk loses no data. Every problem that it does not fix is reported with a remedy.
 ///
-/// @param stored the spec as stored; that of the context has the last applied number of members
-///   applied by a command
+/// @param stored the spec as stored. The context's spec has the number of members that a command
+///   last applied, which can differ.
 record RemediationPlanner(PlanContext context, ManagedSpec stored) {
     PlanResult decide() {
         var pause = context.history().remediation().suspensions().pause();

@@ -15,7 +15,6 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /// The binaries of one etcd version, in one directory, with the digests that were pinned on first
 /// use.
@@ -45,13 +44,6 @@ public record EtcdBinaries(
 
     public Path etcdctl() {
         return directory.resolve(EtcdBinary.ETCDCTL.fileName());
-    }
-
-    /// Returns empty before 3.5.
-    public Optional<Path> etcdutl() {
-        return version.restoresWithEtcdutl()
-                ? Optional.of(directory.resolve(EtcdBinary.ETCDUTL.fileName()))
-                : Optional.empty();
     }
 
     /// Returns the program that restores snapshots: etcdutl, or etcdctl before 3.5.

@@ -187,14 +187,8 @@ public record Journal(JournalStorage storage) {
 
     /// Begins an operation.
     ///
+    /// @param members the number of voters, if the operation sets it
     /// @param command the command line, including any overrides and their reason
-    public Writer begin(
-            String id, Intent intent, String user, String command, long epoch, Instant now)
-            throws IOException {
-        return begin(id, intent, Optional.empty(), user, command, epoch, now);
-    }
-
-    /// Begins an operation that sets the number of voters.
     public Writer begin(
             String id,
             Intent intent,

@@ -3,6 +3,7 @@ package dev.quorate.manager.state;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.ShellText;
 import dev.quorate.Subcommand;
 
 import java.io.IOException;
@@ -65,7 +66,7 @@ public record StateHeader(
     }
 
     private static String quoted(String word) {
-        return word.matches("[\\w./:,-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+        return word.matches("[\\w./:,-]+") ? word : ShellText.singleQuoted(word);
     }
 
     /// Refuses to write to state that was moved, or to the state of a newer version, which could

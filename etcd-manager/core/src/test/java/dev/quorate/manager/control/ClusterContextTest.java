@@ -11,9 +11,9 @@ import dev.quorate.io.Sha256;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.control.Cluster.Request;
 import dev.quorate.manager.observe.data.DataDiagnosis;
+import dev.quorate.manager.plan.TestMemberSettings;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
-import dev.quorate.manager.plan.model.MemberSettings;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
@@ -68,9 +68,9 @@ class ClusterContextTest {
     void onlyTheResumeAndTheRollbackContinueAnInterruptedRollout(@TempDir Path directory)
             throws Exception {
         var spec = spec(directory);
-        var old = MemberSettings.of(spec);
-        var changed = MemberSettings.of(spec.withFlags(Map.of("max-txn-ops", "256")));
-        var other = MemberSettings.of(spec.withFlags(Map.of("max-txn-ops", "512")));
+        var old = TestMemberSettings.of(spec);
+        var changed = TestMemberSettings.of(spec.withFlags(Map.of("max-txn-ops", "256")));
+        var other = TestMemberSettings.of(spec.withFlags(Map.of("max-txn-ops", "512")));
 
         try (var cluster = clusters(directory).prepare(spec, "", Optional.empty());
                 var lock = cluster.lock(Role.OPERATION, "apply", "ann")) {
@@ -147,7 +147,7 @@ class ClusterContextTest {
                             OperatorException.class,
                             refused -> assertThat(refused.code()).isEqualTo(ErrorCode.UNFINISHED));
             context.requireNoBlockingOperation(create.intent());
-            context.requireNoBlockingOperation(new Intent.Destroy());
+            context.requireNoBlockingOperation(new Intent.Destroy(List.of()));
             assertThat(context.open(create, spec.withMembers(5), lock).writer().id())
                     .isEqualTo(begun);
         }
@@ -160,7 +160,7 @@ class ClusterContextTest {
         try (var cluster = clusters(directory).prepare(spec, "", Optional.empty());
                 var lock = cluster.lock(Role.OPERATION, "destroy", "ann")) {
             var context = cluster.context();
-            context.open(request(new Intent.Destroy()), spec, lock);
+            context.open(request(new Intent.Destroy(List.of())), spec, lock);
             assertThatThrownBy(() -> context.requireNoBlockingOperation(new Intent.Reconcile()))
                     .as("the cluster was never bootstrapped")
                     .isInstanceOf(OperatorException.class);
@@ -221,7 +221,7 @@ class ClusterContextTest {
                             context.certificates(),
                             context.clock())
                     .run(
-                            request(new Intent.Destroy()),
+                            request(new Intent.Destroy(List.of())),
                             lock,
                             _ -> binaries(directory),
                             Optional.empty(),

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Tests the backoff of a step that keeps failing.
@@ -59,7 +60,14 @@ class FailureBackoffTest {
         var backoff = new FailureBackoff(nanos::get);
         var run =
                 new Journal(new DiscardingStorage())
-                        .begin("1-heal", new Intent.Repair(), "daemon", "heal", 1, AT);
+                        .begin(
+                                "1-heal",
+                                new Intent.Repair(),
+                                Optional.empty(),
+                                "daemon",
+                                "heal",
+                                1,
+                                AT);
         for (var i = 0; i < TRIES; i++) {
             run.failed(
                     step,

@@ -181,7 +181,9 @@ class HistoryBuilderTest {
     @Test
     void ignoresLateEntryFromPreviousLockHolder(@TempDir Path directory) throws IOException {
         var journal = new StoredClusterState(directory.resolve("c")).journal();
-        var overtaken = journal.begin("1-heal", new Intent.Repair(), "daemon", "heal", 1, AT);
+        var overtaken =
+                journal.begin(
+                        "1-heal", new Intent.Repair(), Optional.empty(), "daemon", "heal", 1, AT);
         overtaken.intent(ADD, "one is missing", AT);
         var successor = journal.resume(journal.open().orElseThrow(), 2);
         var next = new AddLearner("h4", "c-5", "https://h4:2380");
@@ -201,7 +203,7 @@ class HistoryBuilderTest {
     @Test
     void acceptsResumedEntriesAfterEpochsRestart(@TempDir Path directory) throws IOException {
         var journal = new StoredClusterState(directory.resolve("c")).journal();
-        journal.begin("1-heal", new Intent.Repair(), "daemon", "heal", 7, AT);
+        journal.begin("1-heal", new Intent.Repair(), Optional.empty(), "daemon", "heal", 7, AT);
 
         journal.resume(journal.open().orElseThrow(), 1).intent(ADD, "one is missing", AT);
 

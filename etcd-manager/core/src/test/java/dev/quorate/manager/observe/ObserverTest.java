@@ -91,7 +91,7 @@ class ObserverTest {
                         ClientCredentials.mutualTls(
                                 own.trustedFile(), own.certificateFile(), own.keyFile()));
         observer =
-                new Observer(
+                observer(
                         etcd,
                         hosts,
                         InstantSource.system(),
@@ -160,7 +160,7 @@ class ObserverTest {
                                 new Class<?>[] {Host.class},
                                 localAsServer);
         InstantSource clock = () -> Instant.ofEpochSecond(second.get());
-        var daemon = new Observer(etcd, servers, clock, FanOut.threads(1), (_, _) -> List.of());
+        var daemon = observer(etcd, servers, clock, FanOut.threads(1), (_, _) -> List.of());
         for (; second.get() < 35; second.incrementAndGet()) {
             ClusterView idle = daemon.observe(onServer, OWNER, DEADLINE, Observer.Purpose.MONITOR);
             assertThat(idle.hosts().getFirst().answered()).isPresent();
@@ -236,7 +236,7 @@ class ObserverTest {
         Files.delete(beside(spec.hosts().get(1), ".quorate.json"));
         makeUnreadable(beside(spec.hosts().get(2), ".quorate.json"));
         var another =
-                new Observer(
+                observer(
                         etcd,
                         hosts,
                         InstantSource.system(),
@@ -354,5 +354,17 @@ class ObserverTest {
     private static void makeUnreadable(Path file) throws IOException {
         Files.delete(file);
         Files.createSymbolicLink(file, Path.of("/proc/self/mem"));
+    }
+
+    private static Observer observer(
+            Etcd etcd, Host hosts, InstantSource clock, FanOut fanOut, ExpectedFlags expected) {
+        return new Observer(
+                new Probes(etcd, Duration.ZERO),
+                hosts,
+                clock,
+                fanOut,
+                expected,
+                Optional::empty,
+                UnaryOperator.identity());
     }
 }

@@ -12,7 +12,6 @@ import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.MemberCondition.Kind;
-import dev.quorate.manager.plan.model.MemberSettings;
 import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
 import dev.quorate.manager.plan.model.Shape;
 import dev.quorate.manager.plan.model.WatchedCluster;
@@ -40,7 +39,7 @@ class AlarmDiagnosisTest {
     @Test
     void refusesUpgradeButNotAChangeOfTheQuota() {
         var full = alarmed(WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY), "NOSPACE", 1, 2, 3);
-        var settings = MemberSettings.of(full.spec());
+        var settings = TestMemberSettings.of(full.spec());
         assertThat(full.decide(new Intent.Rollout(settings, settings, true, false)))
                 .isInstanceOfSatisfying(
                         Decision.Refuse.class,

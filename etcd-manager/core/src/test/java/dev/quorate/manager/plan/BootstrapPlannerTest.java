@@ -269,7 +269,7 @@ class BootstrapPlannerTest {
                         Optional.of(new ExitCause(false, false, why)),
                         new NoResponse("no route"));
 
-        for (var intent : List.of(CREATE, new Intent.Destroy())) {
+        for (var intent : List.of(CREATE, new Intent.Destroy(List.of()))) {
             var refusal = (Refuse) decide(intent, view(Shape.vacant(1), Shape.vacant(2), unseen));
 
             assertThat(refusal.code()).isEqualTo(ErrorCode.HOST_UNREACHABLE);

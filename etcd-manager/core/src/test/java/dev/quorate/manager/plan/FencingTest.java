@@ -25,7 +25,8 @@ import java.util.stream.Stream;
 /// Tests that members from before an in-place restore are removed, and never started.
 class FencingTest {
     static Stream<Intent> intents() {
-        return Stream.of(new Intent.Reconcile(), new Intent.Repair(), new Intent.Destroy());
+        return Stream.of(
+                new Intent.Reconcile(), new Intent.Repair(), new Intent.Destroy(List.of()));
     }
 
     @ParameterizedTest

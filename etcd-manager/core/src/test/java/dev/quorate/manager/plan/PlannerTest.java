@@ -200,7 +200,7 @@ class PlannerTest {
 
     @Test
     void stopsAllMembersBeforeQuarantiningData() {
-        var preview = Shape.of(HEALTHY, HEALTHY, DEAD).preview(new Intent.Destroy(), 3);
+        var preview = Shape.of(HEALTHY, HEALTHY, DEAD).preview(new Intent.Destroy(List.of()), 3);
 
         assertThat(steps(preview))
                 .containsExactly(

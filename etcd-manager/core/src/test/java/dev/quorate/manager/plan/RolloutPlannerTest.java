@@ -120,7 +120,7 @@ class RolloutPlannerTest {
     }
 
     private static ClusterHistory history(Shape shape, String target) {
-        var from = MemberSettings.of(shape.spec(3));
+        var from = TestMemberSettings.of(shape.spec(3));
         return shape.history(
                 new Intent.Rollout(
                         from,

@@ -100,7 +100,7 @@ class FindReleaseTest {
 
         var found = bench.releases().find(EtcdVersion.parse("3.4.23")).orElseThrow();
 
-        assertThat(found.etcdutl()).isEmpty();
+        assertThat(found.directory().resolve("etcdutl")).doesNotExist();
         assertThat(found.restoreTool()).isEqualTo(EtcdBinary.ETCDCTL);
         found.verify();
     }

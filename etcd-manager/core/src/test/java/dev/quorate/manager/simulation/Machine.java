@@ -182,28 +182,26 @@ final class Machine {
         var visible = Optional.ofNullable(data).filter(_ -> world.now() >= dataVisibleAt);
         var young = process == null || world.now() < startedAt + STARTUP_PERIOD;
         return new HostFacts(
-                        record == null
-                                ? new RecordReading.Absent()
-                                : new RecordReading.Present(record),
-                        process == null
-                                ? new MemberProcess.None()
-                                : new MemberProcess.Running(pid, processStartedAt, commandLine),
-                        visible.isEmpty() ? HostFacts.Data.NONE : HostFacts.Data.PRESENT,
-                        fullDisks > 0 ? 0 : freeBytes,
-                        List.of(),
-                        process == null ? failure : MemberFailure.NONE,
-                        readsLog && visible.isPresent() && young
-                                ? OptionalLong.of(visible.get().lastIndex())
-                                : OptionalLong.empty(),
-                        visible.map(there ->
-                                new Writer(new MemberId(there.memberId()), there.clusterId())),
-                        onAnotherVolume()
-                                ? "the data was on a different device when the member joined"
-                                : "",
-                        false)
-                .withToken(token)
-                .withReturned(returned())
-                .withFiles(files());
+                record == null ? new RecordReading.Absent() : new RecordReading.Present(record),
+                process == null
+                        ? new MemberProcess.None()
+                        : new MemberProcess.Running(pid, processStartedAt, commandLine),
+                visible.isEmpty() ? HostFacts.Data.NONE : HostFacts.Data.PRESENT,
+                fullDisks > 0 ? 0 : freeBytes,
+                List.of(),
+                process == null ? failure : MemberFailure.NONE,
+                readsLog && visible.isPresent() && young
+                        ? OptionalLong.of(visible.get().lastIndex())
+                        : OptionalLong.empty(),
+                visible.map(there -> new Writer(new MemberId(there.memberId()), there.clusterId())),
+                onAnotherVolume()
+                        ? "the data was on a different device when the member joined"
+                        : "",
+                false,
+                Optional.empty(),
+                token,
+                returned(),
+                files());
     }
 
     private List<String> returned() {

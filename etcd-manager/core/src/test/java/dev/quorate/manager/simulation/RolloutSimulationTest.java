@@ -3,8 +3,8 @@ package dev.quorate.manager.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.host.HostFacts.MemberProcess;
+import dev.quorate.manager.plan.TestMemberSettings;
 import dev.quorate.manager.plan.model.Intent;
-import dev.quorate.manager.plan.model.MemberSettings;
 import dev.quorate.manager.simulation.Fault.Kind;
 import dev.quorate.manager.spec.ClusterSpec.ReplacementSettings;
 import dev.quorate.manager.spec.value.ClusterVersion;
@@ -136,9 +136,9 @@ class RolloutSimulationTest {
                         new ReplacementSettings(
                                 true, Duration.ofSeconds(1), Duration.ofMinutes(60), 4));
         var upgrade = change != Change.FLAGS;
-        var from = MemberSettings.of(spec);
+        var from = TestMemberSettings.of(spec);
         var to =
-                MemberSettings.of(
+                TestMemberSettings.of(
                         upgrade
                                 ? spec.withVersion(EtcdVersion.parse(change.to))
                                 : spec.withFlags(Map.of("snapshot-count", "5000")));
@@ -181,7 +181,7 @@ class RolloutSimulationTest {
             try {
                 var _ = run.runFaultPhase();
                 assertThat(new RecoveryPhase(run, world).healthy()).as("healthy").isTrue();
-                assertThat(MemberSettings.of(world.stateDirectory().spec()))
+                assertThat(TestMemberSettings.of(world.stateDirectory().spec()))
                         .isEqualTo(broken < 0 ? to : from);
                 var minor = (broken < 0 ? to : from).version().minor();
                 if (broken < 0) {

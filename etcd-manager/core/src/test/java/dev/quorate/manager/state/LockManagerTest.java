@@ -33,7 +33,7 @@ class LockManagerTest {
 
     @BeforeEach
     void open() {
-        locks = new FileLockManager(directory);
+        locks = new FileLockManager(directory, () -> 0);
     }
 
     @Test

@@ -222,15 +222,6 @@ public final class ActiveSegment implements AutoCloseable {
         return completeEvents == 0;
     }
 
-    /// Returns the earliest possible commit time of any revision. Valid only if not empty.
-    public Instant notBefore() {
-        return notBefore;
-    }
-
-    public Instant notAfter() {
-        return notAfter;
-    }
-
     /// Returns the size of the changes that are not finalized.
     public long bytes() {
         return writtenBytes - finishedBytes;

@@ -14,7 +14,6 @@ import java.io.SequenceInputStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -42,14 +41,6 @@ public record LocalSegment(Path file, SegmentName name, Segment segment, Content
 
     public long bytes() {
         return stored.bytes();
-    }
-
-    public long events() {
-        return segment.events();
-    }
-
-    public Instant notAfter() {
-        return segment.notAfter();
     }
 
     /// Returns the position before the first revision.

@@ -1,5 +1,7 @@
 package dev.quorate.backup.store.s3;
 
+import static dev.quorate.ShellText.singleQuoted;
+
 import dev.quorate.ErrorCode;
 import dev.quorate.ErrorText;
 import dev.quorate.OperatorException;
@@ -296,7 +298,7 @@ final class S3Failures {
         var aws = awsCommand();
         var list =
                 "%s list-objects-v2 --bucket %s --prefix %s --query \"Contents[?StorageClass=='GLACIER'||StorageClass=='DEEP_ARCHIVE'].[Key]\" --output text"
-                        .formatted(aws, address.bucket(), quoted(folder));
+                        .formatted(aws, address.bucket(), singleQuoted(folder));
         var thaw =
                 Remedy.shell(
                         "%s | while read -r key; do %s restore-object --bucket %s --restore-request Days=7 --key \"$key\"; done"
@@ -317,16 +319,17 @@ final class S3Failures {
     private String awsCommand() {
         var options = address.options();
         var command = new StringBuilder("aws");
-        options.endpoint().ifPresent(url -> command.append(" --endpoint-url ").append(quoted(url)));
-        options.region().ifPresent(region -> command.append(" --region ").append(quoted(region)));
+        options.endpoint()
+                .ifPresent(url ->
+                        command.append(" --endpoint-url ").append(singleQuoted(url.toString())));
+        options.region()
+                .ifPresent(region -> command.append(" --region ").append(singleQuoted(region)));
         options.profile()
-                .ifPresent(profile -> command.append(" --profile ").append(quoted(profile)));
-        options.caFile().ifPresent(file -> command.append(" --ca-bundle ").append(quoted(file)));
+                .ifPresent(profile -> command.append(" --profile ").append(singleQuoted(profile)));
+        options.caFile()
+                .ifPresent(file ->
+                        command.append(" --ca-bundle ").append(singleQuoted(file.toString())));
         return command + " s3api";
-    }
-
-    private static String quoted(Object argument) {
-        return "'" + argument.toString().replace("'", "'\\''") + "'";
     }
 
     private OperatorException skewed(AwsServiceException e) {

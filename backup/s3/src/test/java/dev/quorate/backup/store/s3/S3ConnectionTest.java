@@ -13,6 +13,7 @@ import dev.quorate.backup.store.LocalS3;
 import dev.quorate.backup.store.S3Keys;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.StoreSettings.SavedVariables;
+import dev.quorate.backup.store.TestStoreSettings;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.junit.jupiter.api.Test;
@@ -95,7 +96,8 @@ class S3ConnectionTest {
                         "[daemon]\naws_access_key_id = profile\naws_secret_access_key = secret\n");
 
         assertThat(keyUsed(keys)).isEqualTo("saved");
-        assertThat(keyUsed(keys.withKeys(new S3Keys("own", "secret")))).isEqualTo("own");
+        assertThat(keyUsed(TestStoreSettings.withKeys(keys, new S3Keys("own", "secret"))))
+                .isEqualTo("own");
         assertThat(
                         keyUsed(
                                 saved(

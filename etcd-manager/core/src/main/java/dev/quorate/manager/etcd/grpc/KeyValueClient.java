@@ -8,7 +8,6 @@ import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KV;
 import io.etcd.jetcd.KeyValue;
-import io.etcd.jetcd.kv.GetResponse;
 import io.etcd.jetcd.op.Cmp;
 import io.etcd.jetcd.op.CmpTarget;
 import io.etcd.jetcd.op.Op;
@@ -100,12 +99,6 @@ public final class KeyValueClient implements AutoCloseable {
         return new KeyValueClient(client, login, where, deadline);
     }
 
-    /// Returns the value of a key, or empty if the key does not exist.
-    public Optional<byte[]> get(String key) throws EtcdException, InterruptedException {
-        var found = await("get " + key, () -> keys.get(bytes(key))).getKvs();
-        return found.stream().findFirst().map(pair -> pair.getValue().getBytes());
-    }
-
     /// @return the revision at which the value was written
     public long put(String key, byte[] value) throws EtcdException, InterruptedException {
         var response = await("put " + key, () -> keys.put(bytes(key), ByteSequence.from(value)));
@@ -123,17 +116,6 @@ public final class KeyValueClient implements AutoCloseable {
         return await("delete " + prefix, () -> keys.delete(bytes(prefix), option))
                 .getHeader()
                 .getRevision();
-    }
-
-    /// Counts the keys with a prefix. An empty prefix counts all keys.
-    public long count(String prefix) throws EtcdException, InterruptedException {
-        var option = GetOption.builder().withCountOnly(true);
-        Supplier<CompletableFuture<GetResponse>> response =
-                () ->
-                        prefix.isEmpty()
-                                ? keys.get(ZERO, option.withRange(ZERO).build())
-                                : keys.get(bytes(prefix), option.isPrefix(true).build());
-        return await("count " + prefix, response).getCount();
     }
 
     /// Counts all keys at a revision that has not been compacted.

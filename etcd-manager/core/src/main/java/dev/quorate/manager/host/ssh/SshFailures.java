@@ -1,5 +1,7 @@
 package dev.quorate.manager.host.ssh;
 
+import static dev.quorate.ShellText.singleQuoted;
+
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
@@ -264,16 +266,14 @@ record SshFailures(SshTarget target, boolean local, String host, Remedy trust, P
             return "sudo -n";
         }
         return "ssh -o GlobalKnownHostsFile="
-                + quoted(knownHosts)
+                + singleQuoted(knownHosts.toString())
                 + " "
                 + target.port().map(port -> "-p " + port + " ").orElse("")
-                + target.identityFile().map(key -> "-i " + quoted(key) + " ").orElse("")
+                + target.identityFile()
+                        .map(key -> "-i " + singleQuoted(key.toString()) + " ")
+                        .orElse("")
                 + target.user().map(user -> user + "@").orElse("")
                 + target.host();
-    }
-
-    private static String quoted(Path file) {
-        return "'" + file.toString().replace("'", "'\\''") + "'";
     }
 
     private static String lastLine(String log) {

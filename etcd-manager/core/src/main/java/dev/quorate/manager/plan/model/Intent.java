@@ -175,10 +175,6 @@ public sealed interface Intent {
         public Destroy {
             skipped = List.copyOf(skipped);
         }
-
-        public Destroy() {
-            this(List.of());
-        }
     }
 
     /// Returns the initial members of a new cluster, or an empty list if the cluster already

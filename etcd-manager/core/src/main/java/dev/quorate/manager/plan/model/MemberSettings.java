@@ -6,9 +6,6 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 
 /// The part of a spec that takes effect only when a member is restarted.
 public record MemberSettings(EtcdVersion version, EtcdSettings etcd) {
-    public static MemberSettings of(ManagedSpec spec) {
-        return new MemberSettings(spec.version(), spec.etcd());
-    }
 
     /// Returns a copy of the spec with these settings.
     public ManagedSpec applyTo(ManagedSpec spec) {

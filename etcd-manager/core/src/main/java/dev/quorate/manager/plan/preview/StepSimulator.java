@@ -340,23 +340,7 @@ public final class StepSimulator {
     }
 
     private static Answered withDatabase(Answered status, long size, List<String> errors) {
-        return new Answered(
-                status.member(),
-                status.clusterId(),
-                status.leader(),
-                status.learner(),
-                status.raftTerm(),
-                status.raftIndex(),
-                status.appliedIndex(),
-                status.revision(),
-                status.version(),
-                status.storageVersion(),
-                size,
-                size,
-                status.linearizable(),
-                status.serializable(),
-                status.alarms(),
-                errors);
+        return changed(status, status.leader(), false, size, size, errors);
     }
 
     private static ClusterView onAllAnswers(ClusterView view, UnaryOperator<Answered> change) {
@@ -391,43 +375,50 @@ public final class StepSimulator {
     }
 
     private static Answered promoted(Answered status) {
-        return new Answered(
-                status.member(),
-                status.clusterId(),
+        return changed(
+                status,
                 status.leader(),
-                false,
-                status.raftTerm(),
-                status.raftIndex(),
-                status.appliedIndex(),
-                status.revision(),
-                status.version(),
-                status.storageVersion(),
+                true,
                 status.dbSize(),
                 status.dbSizeInUse(),
-                true,
-                true,
-                status.alarms(),
                 status.errors());
     }
 
     private static Answered ledBy(Answered status, MemberId leader) {
+        return changed(
+                status,
+                Optional.of(leader),
+                false,
+                status.dbSize(),
+                status.dbSizeInUse(),
+                status.errors());
+    }
+
+    /// Returns a status with the values that a step can change.
+    private static Answered changed(
+            Answered status,
+            Optional<MemberId> leader,
+            boolean promoted,
+            long size,
+            long sizeInUse,
+            List<String> errors) {
         return new Answered(
                 status.member(),
                 status.clusterId(),
-                Optional.of(leader),
-                status.learner(),
+                leader,
+                status.learner() && !promoted,
                 status.raftTerm(),
                 status.raftIndex(),
                 status.appliedIndex(),
                 status.revision(),
                 status.version(),
                 status.storageVersion(),
-                status.dbSize(),
-                status.dbSizeInUse(),
-                status.linearizable(),
-                status.serializable(),
+                size,
+                sizeInUse,
+                status.linearizable() || promoted,
+                status.serializable() || promoted,
                 status.alarms(),
-                status.errors());
+                errors);
     }
 
     private static DataOwner dataOwner(

@@ -316,8 +316,8 @@ final class SpecFormat {
         };
     }
 
-    /// Returns the repair settings to write. The defaults of an adopted cluster are omitted, so
-    /// that earlier releases can still read its spec.
+    /// Returns the repair settings to write. They are omitted for an adopted cluster that has the
+    /// default, which is no repair.
     private static Optional<ReplacementSettings> writtenReplacement(ClusterSpec spec) {
         if (spec instanceof AdoptedSpec adopted
                 && adopted.replacement().equals(ReplacementSettings.OFF)) {

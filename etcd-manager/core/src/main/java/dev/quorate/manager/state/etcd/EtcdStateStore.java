@@ -138,10 +138,6 @@ public final class EtcdStateStore implements StateStore {
         }
     }
 
-    public EtcdStateSettings settings() {
-        return settings;
-    }
-
     @Override
     public boolean shared() {
         return true;

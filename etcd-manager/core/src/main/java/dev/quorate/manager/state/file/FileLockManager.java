@@ -36,10 +36,6 @@ import java.util.concurrent.locks.LockSupport;
 /// @param past lets epochs continue if their files are lost
 public record FileLockManager(Path directory, EpochSource past) implements YieldingLocks {
 
-    public FileLockManager(Path directory) {
-        this(directory, () -> 0);
-    }
-
     private static final Logger LOG = LoggerFactory.getLogger(FileLockManager.class);
     private static final Duration HEARTBEAT = Duration.ofMillis(500);
 

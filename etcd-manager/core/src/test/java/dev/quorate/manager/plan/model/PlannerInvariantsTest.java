@@ -164,7 +164,7 @@ class PlannerInvariantsTest {
 
     private static List<Intent> intents(Shape shape) {
         var intents = new ArrayList<Intent>();
-        intents.add(new Intent.Destroy());
+        intents.add(new Intent.Destroy(List.of()));
         intents.add(new Intent.Repair());
         intents.add(new Intent.MoveLeader(new MemberId(1), Optional.empty()));
         var hosts = new ArrayList<String>();

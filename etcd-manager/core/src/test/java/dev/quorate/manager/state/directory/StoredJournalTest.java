@@ -22,6 +22,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 
 /// Tests the journal's file storage and its cache.
 class StoredJournalTest {
@@ -37,7 +38,7 @@ class StoredJournalTest {
     }
 
     private Journal.Writer begin(String id) throws IOException {
-        return journal.begin(id, new Intent.Repair(), "daemon", "heal", 1, AT);
+        return journal.begin(id, new Intent.Repair(), Optional.empty(), "daemon", "heal", 1, AT);
     }
 
     @Test
@@ -67,7 +68,14 @@ class StoredJournalTest {
 
     @Test
     void omitsAbsentHostFromStoredIntent() throws IOException {
-        journal.begin("1-converge", new Intent.Reconcile(), "ann", "cluster apply", 1, AT);
+        journal.begin(
+                "1-converge",
+                new Intent.Reconcile(),
+                Optional.empty(),
+                "ann",
+                "cluster apply",
+                1,
+                AT);
         assertThat(directory.resolve("1-converge.jsonl")).content().doesNotContain("onto");
 
         assertThat(journal.operations())
@@ -108,7 +116,7 @@ class StoredJournalTest {
 
     @Test
     void closesOperationAfterEpochsRestart() throws IOException {
-        journal.begin("1-heal", new Intent.Repair(), "daemon", "heal", 7, AT);
+        journal.begin("1-heal", new Intent.Repair(), Optional.empty(), "daemon", "heal", 7, AT);
 
         journal.resume(journal.open().orElseThrow(), 1).close("done", AT);
 
