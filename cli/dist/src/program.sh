@@ -32,7 +32,7 @@ warn_of_old_java() {
 install_program() {
     local jar=$2
     install -D -m 755 -t "$1/bin" "$root/cli/bin/quorate"
-    install -D -m 644 -t "$1/bin" "$root"/cli/bin/{find-java.sh,hot-methods.json}
+    install -D -m 644 -t "$1/bin" "$root"/cli/bin/{find-java.sh,startup-cache.sh,hot-methods.json}
     install -D -m 644 "$jar" "$1/lib/quorate.jar"
     install -D -m 644 -t "$1/lib/native/$(uname -m)" "$(dirname "$jar")/native/$(uname -m)"/*.so
     # Only "mvn -Pdist" collects the licenses.

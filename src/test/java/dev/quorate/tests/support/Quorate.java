@@ -229,7 +229,12 @@ public final class Quorate implements AfterEachCallback, AfterAllCallback {
             try {
                 var directory = Files.createTempDirectory("quorate-package");
                 var bin = Files.createDirectories(directory.resolve("bin"));
-                for (var script : List.of("quorate", "find-java.sh", "hot-methods.json")) {
+                for (var script :
+                        List.of(
+                                "quorate",
+                                "find-java.sh",
+                                "startup-cache.sh",
+                                "hot-methods.json")) {
                     Files.copy(CLI.resolve("bin").resolve(script), bin.resolve(script));
                 }
                 Files.createSymbolicLink(

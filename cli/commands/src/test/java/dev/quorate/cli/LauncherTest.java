@@ -136,7 +136,8 @@ class LauncherTest {
     private String build(String maven) throws IOException, InterruptedException {
         var bin = Files.createDirectories(directory.resolve("checkout/cli/bin"));
         Files.writeString(directory.resolve("checkout/pom.xml"), "");
-        for (var script : List.of("quorate", "find-java.sh", "install-package.sh")) {
+        for (var script :
+                List.of("quorate", "find-java.sh", "build-checkout.sh", "install-package.sh")) {
             Files.copy(
                     Checkout.file("cli/bin").resolve(script),
                     bin.resolve(script),

@@ -24,7 +24,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 
-/// Tests how `bin/quorate` prepares the startup cache, with a fake JVM.
+/// Tests how `bin/quorate` and `startup-cache.sh` prepare the startup cache, with a fake JVM.
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class StartupCacheTest {
     /// The preparation has the lowest priority, so it is slow on a busy machine.
@@ -50,7 +50,7 @@ class StartupCacheTest {
     @BeforeEach
     void unpack() throws Exception {
         var bin = Files.createDirectories(directory.resolve("a package/bin"));
-        for (var script : List.of("quorate", "find-java.sh")) {
+        for (var script : List.of("quorate", "find-java.sh", "startup-cache.sh")) {
             Files.copy(Checkout.file("cli/bin").resolve(script), bin.resolve(script));
         }
         var java = Files.createDirectories(directory.resolve("jre/bin")).resolve("java");
@@ -87,6 +87,10 @@ class StartupCacheTest {
         assertThat(trainings()).containsExactly("nice=19 directory=/ secret=");
         assertThat(cacheFiles()).singleElement().asString().endsWith(".aot");
         assertThat(run("QUORATE_STARTUP_CACHE=off quorate cluster list")).contains("-XX:AOTCache=");
+
+        // A start with a cache does not read the script that prepares it.
+        assertThat(run("rm 'a package/bin/startup-cache.sh'; quorate cluster list"))
+                .contains("-XX:AOTCache=");
     }
 
     @Test

@@ -40,7 +40,8 @@ class LauncherIT {
         packaged = directory.resolve("a package");
         Files.createDirectories(packaged.resolve("bin"));
         Files.createDirectories(packaged.resolve("lib"));
-        for (String script : List.of("quorate", "find-java.sh", "hot-methods.json")) {
+        for (String script :
+                List.of("quorate", "find-java.sh", "startup-cache.sh", "hot-methods.json")) {
             Files.copy(CLI.resolve("bin").resolve(script), packaged.resolve("bin").resolve(script));
         }
         try (Stream<Path> jars = Files.list(CLI.resolve("dist/target/lib"))) {
