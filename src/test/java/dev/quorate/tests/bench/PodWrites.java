@@ -14,7 +14,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -38,8 +37,6 @@ public final class PodWrites implements AutoCloseable {
     static final int HOT_KEYS = 20_000;
     private static final int VALUE_BYTES = 256;
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
-
-    private static final double SECOND_NANOS = 1e9;
 
     private final Client client;
 
@@ -77,25 +74,15 @@ public final class PodWrites implements AutoCloseable {
                         .build());
     }
 
-    /// The measurements of one load.
-    ///
-    /// @param latencies the duration of each call in nanoseconds, in ascending order
-    record Result(int events, double seconds, long[] latencies) {
-        double milliseconds(double share) {
-            return latencies[(int) (latencies.length * share)] / 1e6;
-        }
-    }
-
     /// Sends single puts, one per revision.
-    Result put(int count) throws Exception {
-        return load(count, 1, (keys, number) -> await(keys.put(key(number), value(number))));
+    void put(int count) throws Exception {
+        load(count, (keys, number) -> await(keys.put(key(number), value(number))));
     }
 
     /// Sends transactions of [#OPERATIONS] puts.
-    Result transactions(int count) throws Exception {
-        return load(
+    void transactions(int count) throws Exception {
+        load(
                 count,
-                OPERATIONS,
                 (_, number) -> {
                     var puts = new ArrayList<Op>();
                     for (int i = 0; i < OPERATIONS; i++) {
@@ -108,24 +95,19 @@ public final class PodWrites implements AutoCloseable {
 
     /// Creates keys below a prefix, in transactions of [#OPERATIONS] puts.
     public void create(String prefix, int count) throws Exception {
-        var _ =
-                load(
-                        count / OPERATIONS,
-                        OPERATIONS,
-                        (_, number) -> {
-                            var puts = new ArrayList<Op>();
-                            for (int key = number * OPERATIONS; puts.size() < OPERATIONS; key++) {
-                                puts.add(
-                                        Op.put(
-                                                bytes(
-                                                        prefix
-                                                                + "default/workload-7d9f8c6b5d."
-                                                                + key),
-                                                value(key),
-                                                PutOption.DEFAULT));
-                            }
-                            commit(puts);
-                        });
+        load(
+                count / OPERATIONS,
+                (_, number) -> {
+                    var puts = new ArrayList<Op>();
+                    for (int key = number * OPERATIONS; puts.size() < OPERATIONS; key++) {
+                        puts.add(
+                                Op.put(
+                                        bytes(prefix + "default/workload-7d9f8c6b5d." + key),
+                                        value(key),
+                                        PutOption.DEFAULT));
+                    }
+                    commit(puts);
+                });
     }
 
     /// Commits the puts in one transaction.
@@ -138,8 +120,7 @@ public final class PodWrites implements AutoCloseable {
         void write(KV keys, int number) throws Exception;
     }
 
-    private Result load(int calls, int eventsEach, Write write) throws Exception {
-        var latencies = new long[calls];
+    private void load(int calls, Write write) throws Exception {
         var next = new AtomicInteger();
         var keys = client.getKVClient();
         Callable<Boolean> writer =
@@ -147,21 +128,15 @@ public final class PodWrites implements AutoCloseable {
                     for (int call = next.getAndIncrement();
                             call < calls;
                             call = next.getAndIncrement()) {
-                        var began = System.nanoTime();
                         write.write(keys, call);
-                        latencies[call] = System.nanoTime() - began;
                     }
                     return true;
                 };
-        var began = System.nanoTime();
         try (var writers = Executors.newVirtualThreadPerTaskExecutor()) {
             for (var done : writers.invokeAll(Collections.nCopies(WRITERS, writer))) {
                 done.get();
             }
         }
-        var seconds = (System.nanoTime() - began) / SECOND_NANOS;
-        Arrays.sort(latencies);
-        return new Result(calls * eventsEach, seconds, latencies);
     }
 
     private static <T> T await(Future<T> call)
