@@ -190,7 +190,8 @@ class DataLossDetectionIT {
             var refusal = fixture.awaitRefusal("QUORUM_UNCONFIRMED");
             assertThat(refusal.path("message").asString()).contains("no action is taken");
             assertThat(RemedyJson.text(refusal.path("remedy")))
-                    .contains("quorate cluster status -c noloss");
+                    .startsWith("quorate member logs noloss-")
+                    .doesNotContain("recover-quorum");
         } finally {
             for (var pid : frozen) {
                 DaemonTestCluster.signal(pid, "CONT");

@@ -6,14 +6,15 @@ import dev.quorate.Subcommand;
 import dev.quorate.app.cluster.IncompleteLifecycle;
 import dev.quorate.app.cluster.OutdatedSpec;
 import dev.quorate.app.status.model.ClusterFacts.Diagnosis;
-import dev.quorate.app.status.model.MemberStatus;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.plan.Planner;
 import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.model.Decision.Wait;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep.RecordMemberId;
 import dev.quorate.manager.plan.model.RejoinProgress;
@@ -25,7 +26,6 @@ import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.LockManager.Role;
 
 import java.io.IOException;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -103,6 +103,12 @@ record Diagnoser(Cluster cluster, ClusterView view) {
         if (outdated.isPresent()) {
             return outdated.map(Refuse::remedy);
         }
+        // While the planner waits for quorum, the preview assumes a cluster of only the running
+        // members.
+        if (!view.quorum().held()
+                && new Planner().decide(cluster.spec(), view, history, view.at()) instanceof Wait) {
+            return Optional.empty();
+        }
         // Recording a member ID is bookkeeping, not a repair.
         boolean repairsNothing =
                 preview.steps().stream().allMatch(next -> next.step() instanceof RecordMemberId);
@@ -113,11 +119,6 @@ record Diagnoser(Cluster cluster, ClusterView view) {
                 && refuse.code() != ErrorCode.PAUSED
                 && refuse.code() != ErrorCode.NOSPACE
                 && refuse.code() != ErrorCode.DRIFT) {
-            // The operator is reading the status already.
-            if (refuse.code() == ErrorCode.QUORUM_UNCONFIRMED
-                    && refuse.remedy().steps().getFirst().runs(Subcommand.CLUSTER_STATUS)) {
-                return Optional.of(logsOfSilentMember().orElse(refuse.remedy()));
-            }
             return Optional.of(refuse.remedy());
         }
         return Optional.empty();
@@ -169,11 +170,5 @@ record Diagnoser(Cluster cluster, ClusterView view) {
                         .on(cluster.name())
                         .withAll(List.copyOf(blocked))
                         .comment("first, because Quorate has stopped etcd there"));
-    }
-
-    private Optional<Remedy> logsOfSilentMember() {
-        return MemberStatus.of(view, Set.of()).stream()
-                .min(Comparator.comparing(MemberStatus::responded))
-                .map(member -> Subcommand.MEMBER_LOGS.on(cluster.name()).with(member.label()));
     }
 }

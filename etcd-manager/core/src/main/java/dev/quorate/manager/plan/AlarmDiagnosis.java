@@ -5,7 +5,6 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.plan.model.Decision.Refuse;
-import dev.quorate.manager.plan.model.RestoreSuggestion;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -19,19 +18,27 @@ import java.util.TreeMap;
 record AlarmDiagnosis(PlanContext context, ManagedSpec spec) {
     private static final String NOSPACE = Alarm.NOSPACE;
     private static final String CORRUPT = "CORRUPT";
-    private static final String CORRUPT_PREFIX = "etcd rejects writes (CORRUPT alarm):";
+
+    /// Removing a member does not disarm its alarms.
+    private static final String OF_REMOVED_MEMBER =
+            "etcd rejects writes: the %s alarm of a removed member is still active";
 
     List<Refuse> concerns() {
         var concerns = new ArrayList<Refuse>();
         var alarms = new TreeMap<>(context.view().alarms());
         var corrupt = alarms.remove(CORRUPT);
         if (corrupt != null) {
-            concerns.add(corrupt(corrupt));
+            concerns.add(
+                    new Refuse(
+                            ErrorCode.CORRUPT, corrupt(corrupt), context.advice().forCorruption()));
         }
         var full = alarms.remove(NOSPACE);
         if (full != null) {
-            var members = members(full);
-            concerns.add(members.isEmpty() ? ofRemovedMember(NOSPACE) : noSpace(members));
+            concerns.add(
+                    new Refuse(
+                            ErrorCode.NOSPACE,
+                            noSpace(members(full)),
+                            context.advice().forFullDatabase()));
         }
         if (!alarms.isEmpty()) {
             concerns.add(
@@ -52,83 +59,23 @@ record AlarmDiagnosis(PlanContext context, ManagedSpec spec) {
                 .toList();
     }
 
-    /// Explains an alarm of a removed member. Removing a member does not disarm its alarms.
-    private Refuse ofRemovedMember(String alarm) {
-        return new Refuse(
-                ErrorCode.valueOf(alarm),
-                "etcd rejects writes: the %s alarm of a removed member is still active"
-                        .formatted(alarm),
-                alarm.equals(NOSPACE)
-                        ? Subcommand.CLUSTER_DEFRAG.on(context.spec().name()).with("--no-compact")
-                        : Subcommand.ETCDCTL
-                                .on(context.spec().name())
-                                .with("--", "alarm", "disarm"));
-    }
-
-    /// Explains a CORRUPT alarm, which makes etcd reject all writes
-    /// (`server/etcdserver/corrupt.go`, applierV3Corrupt). The alarm names the members whose hash
-    /// differs from a quorum's. It names no member if no quorum agrees, and never names one in 3.5.
-    private Refuse corrupt(Set<MemberId> raisedBy) {
-        if (raisedBy.contains(MemberId.NONE)) {
-            return ambiguous("the members' data differs");
+    /// Explains a CORRUPT alarm, which makes etcd reject all writes (applierV3Corrupt). The member
+    /// that it names may have the correct data; see [OutageAdvice#forCorruption].
+    private String corrupt(Set<MemberId> raisedBy) {
+        if (members(raisedBy).isEmpty() && !raisedBy.contains(MemberId.NONE)) {
+            return OF_REMOVED_MEMBER.formatted(CORRUPT);
         }
-        var members = members(raisedBy);
-        return members.isEmpty() ? ofRemovedMember(CORRUPT) : corrupt(members);
-    }
-
-    private Refuse corrupt(List<String> members) {
-        var name = context.spec().name();
-        var voters = context.view().voters();
-        var others =
-                voters.stream()
-                        .filter(seen -> !members.contains(seen.member().label()))
-                        .filter(seen -> seen.healthy())
-                        .count();
-        var clear = members.size() == 1 && others >= 2 && others > voters.size() / 2;
-        var finding =
-                "the data of %s differs from the other members"
-                        .formatted(String.join(", ", members));
-        return clear
-                ? new Refuse(
-                        ErrorCode.CORRUPT,
-                        "%s %s; the other %d members agree"
-                                .formatted(CORRUPT_PREFIX, finding, others),
-                        Subcommand.MEMBER_REPLACE
-                                .on(name)
-                                .with(members.getFirst())
-                                .then(Subcommand.ETCDCTL.on(name).with("--", "alarm", "disarm")))
-                : ambiguous(finding);
-    }
-
-    private Refuse ambiguous(String finding) {
-        var name = context.spec().name();
-        return new Refuse(
-                ErrorCode.CORRUPT,
-                "%s %s; the correct copy is unknown, so no member is replaced"
-                        .formatted(CORRUPT_PREFIX, finding),
-                Subcommand.ETCDCTL
-                        .on(name)
-                        .with("--", "endpoint", "hashkv", "--cluster")
-                        .comment("compare the members first")
-                        .then(
-                                Subcommand.ETCDCTL
-                                        .on(name)
-                                        .with("--", "alarm", "disarm")
-                                        .comment(
-                                                "if a majority agrees, after replacing the others"))
-                        .then(
-                                RestoreSuggestion.latest(context.spec())
-                                        .comment("if no majority agrees")));
+        return "etcd rejects writes (CORRUPT alarm): the members' data differs; the correct copy is"
+                + " unknown, so no member is replaced";
     }
 
     /// Explains a NOSPACE alarm. Replacing a member would not help, because the new database would
     /// be just as full.
-    private Refuse noSpace(List<String> members) {
-        var name = context.spec().name();
-        return new Refuse(
-                ErrorCode.NOSPACE,
-                "etcd accepts only reads and deletes (NOSPACE alarm): the database of %s has reached its quota of %s; no data is lost"
-                        .formatted(String.join(", ", members), Text.size(spec.etcd().quotaBytes())),
-                Subcommand.CLUSTER_DEFRAG.on(name));
+    private String noSpace(List<String> members) {
+        if (members.isEmpty()) {
+            return OF_REMOVED_MEMBER.formatted(NOSPACE);
+        }
+        return "etcd accepts only reads and deletes (NOSPACE alarm): the database of %s has reached its quota of %s; no data is lost"
+                .formatted(String.join(", ", members), Text.size(spec.etcd().quotaBytes()));
     }
 }

@@ -217,10 +217,15 @@ record MemberReplacementPolicy(PlanContext context) {
     }
 
     private Refuse manualReplacement(MemberView lost, ErrorCode code, String why) {
+        boolean mayBeHealthy = lost.state() == State.UNKNOWN && !hostOf(lost).spec().local();
         return new Refuse(
                 code,
                 "%s, but the member is not replaced automatically: %s"
                         .formatted(describe(lost), why),
-                Subcommand.MEMBER_REPLACE.on(context.spec().name()).with(lost.member().label()));
+                mayBeHealthy
+                        ? context.advice().forSilentMember(lost.member().label(), lost.host())
+                        : Subcommand.MEMBER_REPLACE
+                                .on(context.spec().name())
+                                .with(lost.member().label()));
     }
 }

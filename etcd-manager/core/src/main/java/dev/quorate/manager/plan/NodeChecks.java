@@ -400,9 +400,7 @@ record NodeChecks(PlanContext context) {
                     ErrorCode.MEMBER_AHEAD,
                     "pod %s may have the only copy of acknowledged writes: its data has reached Raft index %d, and the other pods may have started empty"
                             .formatted(host.name(), host.requireNode().contents().reachedIndex()),
-                    command(Subcommand.DR_RECOVER_QUORUM)
-                            .comment("compares the volumes, and asks before it replaces data")
-                            .or(discard));
+                    OutageAdvice.recoverPods(context.spec().name()).or(discard));
         }
         return Optional.empty();
     }
@@ -420,8 +418,7 @@ record NodeChecks(PlanContext context) {
                 ErrorCode.UNSAFE,
                 "cannot start pod %s without quorum: a quorum recovery has blocked it, because pods that have started empty can destroy its data"
                         .formatted(host.name()),
-                command(Subcommand.DR_RECOVER_QUORUM)
-                        .comment("compares the volumes, and asks before it replaces data")
+                OutageAdvice.recoverPods(context.spec().name())
                         .or(pod.get().release().comment("only if no pod has lost its volume")));
     }
 

@@ -72,6 +72,10 @@ record PlanContext(
                 : waitOut("waiting: " + obstacle.problem(), obstacle);
     }
 
+    OutageAdvice advice() {
+        return new OutageAdvice(spec, view);
+    }
+
     QuorumGuard guard() {
         return new QuorumGuard(spec.name(), view);
     }

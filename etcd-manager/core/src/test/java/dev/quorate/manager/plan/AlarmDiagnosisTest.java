@@ -26,6 +26,14 @@ import java.util.List;
 class AlarmDiagnosisTest {
     private static final MemberId REMOVED = new MemberId(9);
 
+    private static final String COMPARE_FIRST =
+            """
+            quorate etcdctl -c c -- endpoint hashkv --cluster  # the alarm may name a healthy member
+            quorate member replace MEMBER -c c  # each member whose hash differs from the majority
+            quorate etcdctl -c c -- alarm disarm  # once all hashes are equal
+            quorate restore plan -c c --latest --as c-new --local %d  # or if no majority agrees\
+            """;
+
     @Test
     void explainsFullDatabaseWithoutReplacingMembers() {
         var refusal =
@@ -48,12 +56,13 @@ class AlarmDiagnosisTest {
                 .isInstanceOf(Decision.Converged.class);
     }
 
+    /// etcd's periodic check names a healthy follower if the leader's data is wrong.
     @Test
-    void namesCorruptMemberWhenTheOthersAgree() {
+    void comparesTheMembersEvenIfTheAlarmNamesOne() {
         var refusal = alarmed(WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY), "CORRUPT", 2).refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.CORRUPT);
-        assertThat(refusal.remedy().text()).contains("member replace c-2", "alarm disarm");
+        assertThat(refusal.remedy().text()).isEqualTo(COMPARE_FIRST.formatted(3));
     }
 
     @Test
@@ -67,7 +76,8 @@ class AlarmDiagnosisTest {
             var refusal = cluster.refusal();
             assertThat(refusal.code()).isEqualTo(ErrorCode.CORRUPT);
             assertThat(refusal.problem()).contains("no member is replaced");
-            assertThat(refusal.remedy().text()).doesNotContain("member replace");
+            assertThat(refusal.remedy().text())
+                    .isEqualTo(COMPARE_FIRST.formatted(cluster.spec().membersForNewCluster()));
         }
     }
 
@@ -97,8 +107,10 @@ class AlarmDiagnosisTest {
             assertThat(refusal.code().name()).isEqualTo(alarm);
             assertThat(refusal.problem()).contains("rejects writes", "removed member");
             assertThat(refusal.remedy().text())
-                    .endsWith(alarm.equals("NOSPACE") ? "defrag -c c --no-compact" : "alarm disarm")
-                    .doesNotContain("replace");
+                    .isEqualTo(
+                            alarm.equals("NOSPACE")
+                                    ? "quorate cluster defrag -c c"
+                                    : COMPARE_FIRST.formatted(3));
         }
     }
 

@@ -29,14 +29,22 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /// Tests the grace periods, limits and safety checks of automatic replacement.
 class MemberReplacementPolicyTest {
     private static final Instant NOW = WatchedCluster.NOW;
 
-    /// The remedy while members may be alive. It does not suggest a restore.
-    private static final String DIAGNOSE_REMEDY =
-            "quorate cluster status -c c\nquorate member logs MEMBER -c c";
+    /// Returns the remedy while members may be alive. It does not suggest a restore.
+    private static List<String> readLogs(String... members) {
+        return Stream.of(members)
+                .map(member ->
+                        "quorate member logs "
+                                + member
+                                + " -c c  # if the log has stopped, etcd is frozen or its disk"
+                                + " hangs")
+                .toList();
+    }
 
     private static Duration seconds(long seconds) {
         return Duration.ofSeconds(seconds);
@@ -294,11 +302,15 @@ class MemberReplacementPolicyTest {
 
     @Test
     void takesNoActionOnUnconfirmedMemberList() {
-        for (var shape :
-                List.of(
+        var remedies =
+                Map.of(
                         Shape.of(HEALTHY, UNKNOWN, UNKNOWN).with(2),
+                        readLogs("c-2", "c-3"),
                         Shape.of(HEALTHY, WIPED, UNKNOWN).with(2),
-                        Shape.of(UNKNOWN, UNKNOWN, UNKNOWN).with(3))) {
+                        readLogs("c-3"),
+                        Shape.of(UNKNOWN, UNKNOWN, UNKNOWN).with(3),
+                        readLogs("h1", "h2", "h3"));
+        for (var shape : remedies.keySet()) {
             var cluster = WatchedCluster.of(shape);
             for (var member = 1; member <= 3; member++) {
                 cluster =
@@ -307,7 +319,7 @@ class MemberReplacementPolicyTest {
             }
 
             assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.QUORUM_UNCONFIRMED);
-            assertThat(cluster.refusal().remedy().text()).isEqualTo(DIAGNOSE_REMEDY);
+            assertThat(cluster.refusal().remedy().lines()).isEqualTo(remedies.get(shape));
         }
     }
 
@@ -322,7 +334,7 @@ class MemberReplacementPolicyTest {
                         refusal -> {
                             assertThat(refusal.code()).isEqualTo(ErrorCode.QUORUM_UNCONFIRMED);
                             assertThat(refusal.problem()).contains("h2, h3").doesNotContain("h1");
-                            assertThat(refusal.remedy().text()).isEqualTo(DIAGNOSE_REMEDY);
+                            assertThat(refusal.remedy().lines()).isEqualTo(readLogs("c-2", "c-3"));
                         });
     }
 

@@ -349,6 +349,12 @@ public final class ModelSite implements AutoCloseable {
         world.alarms().add(new World.ActiveAlarm(member, "NOSPACE", world.now()));
     }
 
+    /// Raises a CORRUPT alarm that names a host's member, whose data stays intact.
+    public void raiseCorruptAlarm(int host) {
+        var member = new MemberId(served(host).memberId());
+        world.alarms().add(new World.ActiveAlarm(member, "CORRUPT", world.now()));
+    }
+
     /// Fills the disk of a host, and returns the action that frees it.
     public Runnable fillDisk(int host) {
         at(host).fillDisk();

@@ -20,6 +20,7 @@ import dev.quorate.manager.apply.EndpointsHook;
 import dev.quorate.manager.claim.UnconfirmedSettings;
 import dev.quorate.manager.claim.model.ClaimConflict;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.plan.OutageAdvice;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -185,6 +186,10 @@ public record ClusterFacts(
 
     public boolean can(Capability wanted) {
         return spec().can(wanted);
+    }
+
+    public OutageAdvice advice() {
+        return new OutageAdvice(spec(), view);
     }
 
     public List<MemberStatus> members() {

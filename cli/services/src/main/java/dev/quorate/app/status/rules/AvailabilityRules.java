@@ -1,7 +1,6 @@
 package dev.quorate.app.status.rules;
 
 import dev.quorate.Remedy;
-import dev.quorate.Subcommand;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
@@ -9,8 +8,6 @@ import dev.quorate.app.status.model.MemberStatus;
 import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
-import dev.quorate.manager.spec.AdoptedSpec;
-import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.state.ClusterRecord;
 
 import java.util.ArrayList;
@@ -79,8 +76,8 @@ final class AvailabilityRules {
         for (String alarm : facts.view().alarms().keySet()) {
             Remedy remedy =
                     alarm.equals(Alarm.NOSPACE)
-                            ? fullDatabaseRemedy(facts)
-                            : corruptionRemedy(facts);
+                            ? facts.advice().forFullDatabase()
+                            : facts.advice().forCorruption();
             conditions.add(
                     Condition.of(
                                     Reason.ALARM,
@@ -89,33 +86,5 @@ final class AvailabilityRules {
                             .withRemedy(remedy));
         }
         return conditions;
-    }
-
-    /// Returns the remedy for a full database. A defragmentation needs every voter. One that has
-    /// never responded has no remedy of its own.
-    private static Remedy fullDatabaseRemedy(ClusterFacts facts) {
-        Remedy defragment = Subcommand.CLUSTER_DEFRAG.on(facts.name());
-        if (!facts.view().partlyObserved()) {
-            return defragment;
-        }
-        return Remedy.check(
-                        "start the members whose health is unknown, or make them reachable from"
-                                + " this machine")
-                .then(defragment);
-    }
-
-    private static Remedy corruptionRemedy(ClusterFacts facts) {
-        if (!(facts.spec() instanceof AdoptedSpec adopted)
-                || !adopted.can(Capability.CHANGE_MEMBERS)) {
-            return MemberRemedies.repair(facts);
-        }
-        Remedy etcdctl = Subcommand.ETCDCTL.on(facts.name()).with("--");
-        return etcdctl.with("endpoint", "hashkv", "--cluster")
-                .then(
-                        Subcommand.MEMBER_REPLACE
-                                .on(facts.name())
-                                .with("MEMBER")
-                                .comment("if one member differs from the majority"))
-                .then(etcdctl.with("alarm", "disarm").comment("once all hashes are equal"));
     }
 }

@@ -9,6 +9,7 @@ import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.observe.ProbeResult.NoResponse;
+import dev.quorate.manager.plan.OutageAdvice;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -31,7 +32,7 @@ final class MemberRemedies {
                 late.stream()
                         .flatMap(
                                 member -> accessRemedy(facts.spec(), facts.view(), member).stream())
-                        .findFirst();
+                        .reduce(Remedy::then);
         if (access.isEmpty() && facts.view().answers().isEmpty()) {
             access = firstRefusal(facts.view()).map(found -> found.remedy(facts.spec()));
         }
@@ -39,7 +40,7 @@ final class MemberRemedies {
             access =
                     facts.view().hosts().stream()
                             .flatMap(host -> host.sshRemedy().stream())
-                            .findFirst();
+                            .reduce(Remedy::then);
         }
         if (access.isPresent()) {
             return access.get();
@@ -47,7 +48,11 @@ final class MemberRemedies {
         if (!late.isEmpty()
                 && members.stream().allMatch(MemberStatus::mayBeHealthy)
                 && facts.spec() instanceof ManagedSpec managed) {
-            return inspectCommand(managed.name(), facts.view(), late.getFirst());
+            var advice = new OutageAdvice(managed, facts.view());
+            MemberStatus first = late.getFirst();
+            return facts.view().quorum().held()
+                    ? advice.forSilentMember(first.label(), facts.view().host(first.host()))
+                    : advice.withoutQuorum();
         }
         return repair(facts);
     }
@@ -70,7 +75,7 @@ final class MemberRemedies {
 
     private static Remedy forManagedMember(ClusterFacts facts, MemberStatus member) {
         if (member.late()) {
-            return inspectCommand(facts.name(), facts.view(), member);
+            return facts.advice().forSilentMember(member.label(), facts.view().host(member.host()));
         }
         if (member.state() == MemberStatus.State.DOWN && facts.view().quorum().held()) {
             return Subcommand.MEMBER_LOGS
@@ -84,11 +89,7 @@ final class MemberRemedies {
 
     static Remedy repair(ClusterFacts facts) {
         return switch (facts.spec()) {
-            case ManagedSpec _ ->
-                    facts.diagnosis()
-                            .remedy()
-                            .orElseGet(() ->
-                                    repairCommand(facts.name(), facts.view(), facts.members()));
+            case ManagedSpec _ -> facts.diagnosis().remedy().orElseGet(() -> repairCommand(facts));
             case AdoptedSpec _ -> repairAdopted(facts);
         };
     }
@@ -142,62 +143,26 @@ final class MemberRemedies {
                 .or(() -> refusal(view, member).map(found -> found.remedy(spec)));
     }
 
-    private static Remedy inspectCommand(String cluster, ClusterView view, MemberStatus member) {
-        var server =
-                view.host(member.host()).filter(host -> !host.spec().local() && !host.reachable());
-        if (server.isEmpty()) {
-            return Subcommand.MEMBER_LOGS
-                    .on(cluster)
-                    .with(member.label())
-                    .comment("if the log has stopped, etcd is frozen or its disk hangs");
+    private static Remedy repairCommand(ClusterFacts facts) {
+        boolean hasQuorum = facts.view().quorum().held();
+        if (!hasQuorum
+                && facts.members().stream()
+                        .allMatch(member ->
+                                member.responded() || member.late() || member.needsReplacement())) {
+            return facts.advice().withoutQuorum();
         }
-        var check = Subcommand.DOCTOR.on(cluster).comment("checks SSH and the network");
-        // If no server is reachable, the cause is probably on this machine.
-        if (server.get().answered().isPresent()
-                || view.hosts().stream().noneMatch(HostView::reachable)) {
-            return check;
-        }
-        if (view.quorum().held()) {
-            return check.then(
-                    Subcommand.MEMBER_REPLACE
-                            .on(cluster)
-                            .with(member.label())
-                            .comment("if its host is lost"));
-        }
-        // A host that answers is not lost.
-        if (view.hosts().stream()
-                .anyMatch(host -> host.sshRemedy().isPresent() && host.answered().isEmpty())) {
-            return check;
-        }
-        return check.then(
-                Subcommand.DR_RECOVER_QUORUM
-                        .on(cluster)
-                        .comment("only if the hosts are lost; power them off first"));
-    }
-
-    private static Remedy repairCommand(
-            String cluster, ClusterView view, List<MemberStatus> members) {
-        var quorum = view.quorum();
         // `cluster apply` can do nothing about a server that it cannot reach.
-        if (view.hosts().stream().noneMatch(host -> host.spec().local() || host.reachable())) {
-            return Subcommand.DOCTOR.on(cluster);
+        if (facts.view().hosts().stream()
+                .noneMatch(host -> host.spec().local() || host.reachable())) {
+            return Subcommand.DOCTOR.on(facts.name());
         }
-        Optional<MemberStatus> silent =
-                members.stream()
-                        .filter(member -> member.state() == MemberStatus.State.UNREACHABLE)
-                        .findFirst();
-        boolean nothingToStart =
-                members.stream().allMatch(member -> member.responded() || member.late());
-        if (!quorum.held() && nothingToStart && silent.isPresent()) {
-            return inspectCommand(cluster, view, silent.get());
-        }
-        return members.stream()
-                .filter(member -> quorum.held() && member.needsReplacement())
+        return facts.members().stream()
+                .filter(member -> hasQuorum && member.needsReplacement())
                 .findFirst()
-                .map(member -> Subcommand.MEMBER_REPLACE.on(cluster).with(member.label()))
+                .map(member -> Subcommand.MEMBER_REPLACE.on(facts.name()).with(member.label()))
                 .orElse(
                         Subcommand.CLUSTER_APPLY
-                                .on(cluster)
-                                .comment(quorum.held() ? "" : "starts the members that are down"));
+                                .on(facts.name())
+                                .comment(hasQuorum ? "" : "starts the members that are down"));
     }
 }

@@ -10,6 +10,7 @@ import dev.quorate.app.status.model.MemberStatus;
 import dev.quorate.app.status.model.PodFacts;
 import dev.quorate.app.status.rules.PodFault.Cause;
 import dev.quorate.manager.observe.NodeView.NodeProblem;
+import dev.quorate.manager.plan.OutageAdvice;
 
 import java.util.List;
 import java.util.Optional;
@@ -250,8 +251,7 @@ record PodRemedies(ClusterFacts facts) {
     }
 
     private Remedy recover() {
-        return command(Subcommand.DR_RECOVER_QUORUM)
-                .comment("compares the volumes, and asks before it replaces data");
+        return OutageAdvice.recoverPods(facts.name());
     }
 
     private Remedy logs(PodFault pod) {
