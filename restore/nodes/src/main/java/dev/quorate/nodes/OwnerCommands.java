@@ -6,8 +6,8 @@ import dev.quorate.Text;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.host.ssh.AdoptedNode;
 import dev.quorate.manager.observe.KnownMembers;
+import dev.quorate.manager.plan.OutageAdvice;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
-import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.SshTarget;
@@ -91,7 +91,7 @@ record OwnerCommands(Nodes nodes) {
         }
         if (!left.isEmpty()) {
             commands.add(
-                    Remedy.shell("sudo " + external.stopCommand())
+                    OutageAdvice.stopNode(external)
                             .comment(
                                     "at once on %s, if they return with their old data"
                                             .formatted(
@@ -99,7 +99,7 @@ record OwnerCommands(Nodes nodes) {
                                                             .map(HostSpec::name)
                                                             .collect(Collectors.joining(", ")))));
             commands.add(
-                    AdoptedAccess.saveReturnedWrites(
+                    OutageAdvice.saveReturnedWrites(
                             nodes.cluster().name(),
                             nodes.cluster().record().inPlace().orElseThrow().revision()));
             commands.add(

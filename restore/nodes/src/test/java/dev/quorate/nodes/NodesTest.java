@@ -22,6 +22,7 @@ import dev.quorate.manager.observe.EndpointView;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.ProbeResult;
+import dev.quorate.manager.plan.AdoptedRefusals;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.codec.SpecReader;
@@ -276,7 +277,8 @@ class NodesTest {
     void refusesAnInstallationThatQuorateCannotStop() throws IOException {
         try (AdoptedCluster unknown = adopt("other", "", "")) {
             OperatorException expected =
-                    unknown.spec().access().lacks(Capability.REPLACE_DATA, "other");
+                    new AdoptedRefusals("other", unknown.spec().access())
+                            .lacks(Capability.REPLACE_DATA);
 
             assertThatThrownBy(() -> Nodes.read(unknown)).hasMessage(expected.getMessage());
         }

@@ -15,6 +15,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.NodeView;
+import dev.quorate.manager.plan.AdoptedRefusals;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -31,7 +32,8 @@ public record RepairOptIn(AdoptedCluster cluster) {
     ///   repair
     static void requirePossible(AdoptedSpec spec) {
         if (spec.replacement().automatic() && !spec.can(Capability.REPAIR_AUTOMATICALLY)) {
-            throw spec.access().lacks(Capability.REPAIR_AUTOMATICALLY, spec.name());
+            throw new AdoptedRefusals(spec.name(), spec.access())
+                    .lacks(Capability.REPAIR_AUTOMATICALLY);
         }
     }
 

@@ -8,6 +8,7 @@ import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.CertificateStatus.Kind;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.certs.ClusterPki;
+import dev.quorate.manager.etcd.CopiedCertificate;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
@@ -81,8 +82,7 @@ public final class CertificateValidity {
         Remedy renew =
                 switch (spec) {
                     case AdoptedSpec adopted ->
-                            adopted.access()
-                                    .refreshCommand(spec.name())
+                            CopiedCertificate.refreshCommand(spec.name(), adopted.access())
                                     .orElse(Remedy.NONE)
                                     .then(
                                             Remedy.check(

@@ -4,6 +4,7 @@ import dev.quorate.Remedy;
 import dev.quorate.ShellText;
 import dev.quorate.certs.CertificateStatus.Kind;
 import dev.quorate.certs.CertificateStatus.Usable;
+import dev.quorate.manager.etcd.CopiedCertificate;
 import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.RancherServer;
@@ -26,7 +27,8 @@ public record OwnerRenewal(String cluster, AdoptedAccess access) {
                 command(certificate)
                         .orElse(Remedy.check("renew the certificate with the tool that issued it"));
         if (certificate.kind() == Kind.CLIENT) {
-            return renew.then(access.refreshCommand(cluster).orElse(Remedy.NONE));
+            return renew.then(
+                    CopiedCertificate.refreshCommand(cluster, access).orElse(Remedy.NONE));
         }
         return renew;
     }
@@ -37,7 +39,7 @@ public record OwnerRenewal(String cluster, AdoptedAccess access) {
         Remedy update =
                 Remedy.check("put the new CA certificate into " + access.caFile().orElseThrow());
         return Remedy.check("renew the CA on all members")
-                .then(access.refreshCommand(cluster).orElse(update));
+                .then(CopiedCertificate.refreshCommand(cluster, access).orElse(update));
     }
 
     /// Returns empty if the issuer is unknown, and for a CA.
@@ -70,7 +72,7 @@ public record OwnerRenewal(String cluster, AdoptedAccess access) {
     /// finds.
     private Optional<Remedy> clientCommand() {
         boolean discovered =
-                access.refreshCommand(cluster).isPresent()
+                CopiedCertificate.refreshCommand(cluster, access).isPresent()
                         || access.client()
                                 .orElseThrow()
                                 .certFile()

@@ -15,6 +15,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.observe.data.DataDiagnosis;
+import dev.quorate.manager.plan.AdoptedRefusals;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.preview.PlanPreview;
 import dev.quorate.manager.spec.AdoptedAccess;
@@ -76,18 +77,18 @@ public final class AdoptedCluster extends Cluster {
     @Override
     public void require(Capability wanted) {
         if (!can(wanted)) {
-            throw opened.access().lacks(wanted, name());
+            throw new AdoptedRefusals(name(), opened.access()).lacks(wanted);
         }
     }
 
     /// Returns the refusal of a change to a member that has no node or pod.
     public OperatorException noHostFor(String member) {
-        return opened.access().noHostFor(name(), member);
+        return new AdoptedRefusals(name(), opened.access()).noHostFor(member);
     }
 
     /// Returns the refusal of an operation that only a managed cluster supports.
     public OperatorException notManaged() {
-        return opened.access().notManaged(name());
+        return new AdoptedRefusals(name(), opened.access()).notManaged();
     }
 
     @Override

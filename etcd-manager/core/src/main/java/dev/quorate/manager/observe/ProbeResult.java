@@ -5,6 +5,7 @@ import dev.quorate.Problem;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.manager.etcd.AccessDenied;
+import dev.quorate.manager.etcd.CopiedCertificate;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
@@ -61,7 +62,7 @@ public sealed interface ProbeResult {
                                         .flatMap(client ->
                                                 Stream.of(client.certFile(), client.keyFile())));
                 update =
-                        external.refreshCommand(spec.name())
+                        CopiedCertificate.refreshCommand(spec.name(), external)
                                 .orElseGet(() -> updateCredentials(files));
             } else if (kind == EtcdException.Kind.DENIED) {
                 update =

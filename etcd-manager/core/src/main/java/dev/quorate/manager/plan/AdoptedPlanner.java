@@ -120,7 +120,9 @@ record AdoptedPlanner(PlanContext context, AdoptedAccess access) {
                     Intent.Renew _,
                     Intent.Destroy _ ->
                     NodeChecks.refusal(
-                            NodeView.NodeProblem.of(access.notManaged(context.spec().name())));
+                            NodeView.NodeProblem.of(
+                                    new AdoptedRefusals(context.spec().name(), access)
+                                            .notManaged()));
         };
     }
 
@@ -306,6 +308,6 @@ record AdoptedPlanner(PlanContext context, AdoptedAccess access) {
         if (!access.restorableOnHosts()) {
             return Remedy.check("stop etcd on %s, and keep it from starting".formatted(place));
         }
-        return Remedy.shell("sudo " + access.stopMemberCommand()).comment("on " + place);
+        return OutageAdvice.stopMember(access).comment("on " + place);
     }
 }

@@ -511,7 +511,9 @@ record NodeChecks(PlanContext context) {
                     case ManagedSpec _ ->
                             throw new IllegalStateException("a managed cluster has no nodes");
                 };
-        return refusal(NodeView.NodeProblem.of(access.noHostFor(context.spec().name(), member)));
+        return refusal(
+                NodeView.NodeProblem.of(
+                        new AdoptedRefusals(context.spec().name(), access).noHostFor(member)));
     }
 
     /// Refuses if the nodes have different etcd versions. An image's tag need not be the exact

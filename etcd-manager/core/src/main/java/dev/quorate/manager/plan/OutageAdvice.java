@@ -8,6 +8,7 @@ import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.RestoreSuggestion;
+import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -185,6 +186,46 @@ public record OutageAdvice(ClusterSpec spec, ClusterView view) {
                 .then(replace)
                 .then(etcdctl.with("alarm", "disarm").comment("once all hashes are equal"))
                 .or(restore);
+    }
+
+    /// Returns the command that keeps etcd from running on an adopted node, also after a reboot.
+    public static Remedy stopNode(AdoptedAccess access) {
+        return Remedy.shell(
+                access.systemdUnit()
+                        .map("sudo systemctl disable --now "::concat)
+                        .orElse(
+                                "sudo sh -c 'mv /etc/kubernetes/manifests/*.yaml"
+                                        + " /etc/kubernetes/'"));
+    }
+
+    /// Like [#stopNode], but for a member that may join again. Quorate finds a manifest in that
+    /// directory.
+    public static Remedy stopMember(AdoptedAccess access) {
+        return access.systemdUnit().isPresent()
+                ? stopNode(access)
+                : Remedy.shell(
+                        "sudo sh -c 'cd /etc/kubernetes/manifests && mkdir -p .quorate-stopped &&"
+                                + " mv etcd.yaml .quorate-stopped/'");
+    }
+
+    /// Returns the commands that save the writes of nodes that have outlived an in-place restore.
+    ///
+    /// @param restored the revision that was restored
+    public static Remedy saveReturnedWrites(String cluster, long restored) {
+        String file = "split-brain.db";
+        Remedy rescue =
+                Subcommand.DR_RESCUE
+                        .with("DATA_DIR", "--to-file", file)
+                        .comment(
+                                "with a copy of each stopped node's data directory, to save the"
+                                        + " writes of a split brain");
+        Remedy store = Subcommand.BACKUP_IMPORT.on(cluster).with(file).comment("prints the ID");
+        Remedy list =
+                Subcommand.RESTORE_KEYS
+                        .on(cluster)
+                        .with("--to-backup", "ID", "--prefix", "", "--changed-after", restored)
+                        .comment("lists those writes; --into restores them");
+        return rescue.then(store).then(list);
     }
 
     private Remedy command(Subcommand command) {

@@ -1,9 +1,5 @@
 package dev.quorate.manager.spec;
 
-import dev.quorate.ErrorCode;
-import dev.quorate.OperatorException;
-import dev.quorate.Remedy;
-import dev.quorate.Subcommand;
 import dev.quorate.manager.spec.value.HostPath;
 
 import java.net.URI;
@@ -176,42 +172,6 @@ public record AdoptedAccess(
         return Optional.of(unit.orElse("etcd.service"));
     }
 
-    /// Returns the command that keeps etcd from running on a node, also after a reboot.
-    public String stopCommand() {
-        return systemdUnit()
-                .map("systemctl disable --now "::concat)
-                .orElse("sh -c 'mv /etc/kubernetes/manifests/*.yaml /etc/kubernetes/'");
-    }
-
-    /// Like [#stopCommand], but for a member that may join again. Quorate finds a manifest in that
-    /// directory.
-    public String stopMemberCommand() {
-        return systemdUnit().isPresent()
-                ? stopCommand()
-                : "sh -c 'cd /etc/kubernetes/manifests && mkdir -p .quorate-stopped && mv etcd.yaml"
-                        + " .quorate-stopped/'";
-    }
-
-    /// Returns the commands that save the writes of nodes that have outlived an in-place restore.
-    ///
-    /// @param restored the revision that was restored
-    public static Remedy saveReturnedWrites(String cluster, long restored) {
-        String file = "split-brain.db";
-        Remedy rescue =
-                Subcommand.DR_RESCUE
-                        .with("DATA_DIR", "--to-file", file)
-                        .comment(
-                                "with a copy of each stopped node's data directory, to save the"
-                                        + " writes of a split brain");
-        Remedy store = Subcommand.BACKUP_IMPORT.on(cluster).with(file).comment("prints the ID");
-        Remedy list =
-                Subcommand.RESTORE_KEYS
-                        .on(cluster)
-                        .with("--to-backup", "ID", "--prefix", "", "--changed-after", restored)
-                        .comment("lists those writes; --into restores them");
-        return rescue.then(store).then(list);
-    }
-
     /// Returns whether Quorate can replace the data of this installation, if the spec has its
     /// hosts.
     public boolean restorableOnHosts() {
@@ -270,84 +230,6 @@ public record AdoptedAccess(
         public String label() {
             return name().toLowerCase(Locale.ROOT);
         }
-    }
-
-    /// Returns the command that copies a renewed client certificate, or empty if the owner's file
-    /// is used directly or is not on a node.
-    public Optional<Remedy> refreshCommand(String cluster) {
-        var targets = hosts.stream().flatMap(host -> host.ssh().stream()).toList();
-        if (client.filter(files -> files.certFile().endsWith(Path.of(cluster, COPIED_CLIENT_FILE)))
-                        .isEmpty()
-                || statefulSet.isPresent()) {
-            return Optional.empty();
-        }
-        Remedy adopt =
-                targets.isEmpty()
-                        ? Subcommand.CLUSTER_ADOPT.on(cluster).with("--discover")
-                        : Subcommand.CLUSTER_ADOPT
-                                .on(cluster)
-                                .with("--ssh", SshTarget.list(targets));
-        return Optional.of(
-                adopt.comment("copies the certificate again, after it was renewed on the nodes"));
-    }
-
-    /// Returns the refusal of an operation that only a managed cluster supports.
-    public OperatorException notManaged(String cluster) {
-        var owner = installation == InstallationKind.OTHER ? "" : " (" + installation.label() + ")";
-        return ErrorCode.NOT_APPLICABLE.error(
-                "cluster \"%s\" is adopted: Quorate backs it up, but only its owner%s can do this"
-                        .formatted(cluster, owner),
-                Subcommand.DR_RUNBOOK
-                        .on(cluster)
-                        .comment("how to repair or restore it")
-                        .then(Subcommand.CLUSTER_FORGET.on(cluster).comment("stop backing it up")));
-    }
-
-    /// Returns the refusal of a command that needs a capability which this cluster does not have.
-    public OperatorException lacks(Capability wanted, String cluster) {
-        if (wanted == Capability.REPAIR_AUTOMATICALLY && statefulSet.isPresent()) {
-            return ErrorCode.NOT_APPLICABLE.error(
-                    "cluster \"%s\" is a StatefulSet, which has no automatic repair, because its start scripts may also change members"
-                            .formatted(cluster),
-                    Subcommand.CLUSTER_STATUS
-                            .on(cluster)
-                            .comment("shows the command that repairs a pod"));
-        }
-        boolean needsHosts =
-                wanted == Capability.CHANGE_MEMBERS || wanted == Capability.REPAIR_AUTOMATICALLY;
-        if (!needsHosts || installation.managesMembers()) {
-            return notManaged(cluster);
-        }
-        return ErrorCode.NOT_APPLICABLE.error(
-                "cluster \"%s\" is adopted, and its spec has no kubeadm or systemd hosts on which Quorate could change the members"
-                        .formatted(cluster),
-                addHosts(cluster));
-    }
-
-    /// Returns the refusal of a change to a member whose node is not in the spec, or that has no
-    /// pod.
-    public OperatorException noHostFor(String cluster, String member) {
-        if (statefulSet.isPresent()) {
-            return ErrorCode.NOT_APPLICABLE.error(
-                    "StatefulSet %s has no pod for %s".formatted(statefulSet.get().label(), member),
-                    Subcommand.MEMBER_LIST
-                            .on(cluster)
-                            .then(
-                                    Remedy.check(
-                                            "name a pod of the StatefulSet, or scale it up"
-                                                    + " first")));
-        }
-        return ErrorCode.NOT_APPLICABLE.error(
-                "the spec of cluster \"%s\" has no host for %s".formatted(cluster, member),
-                addHosts(cluster));
-    }
-
-    private static Remedy addHosts(String cluster) {
-        return Subcommand.CLUSTER_ADOPT
-                .on(cluster)
-                .with("--ssh", "USER@HOST,...")
-                .comment("adds nodes that have etcd's unit or manifest")
-                .or(Subcommand.DR_RUNBOOK.on(cluster).comment("shows the manual procedure"));
     }
 
     /// Returns whether the endpoints use TLS.

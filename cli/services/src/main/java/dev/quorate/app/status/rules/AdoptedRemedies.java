@@ -10,6 +10,7 @@ import dev.quorate.manager.observe.EndpointView;
 import dev.quorate.manager.observe.MemberUrls;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult;
+import dev.quorate.manager.plan.OutageAdvice;
 import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
@@ -184,8 +185,7 @@ record AdoptedRemedies(ClusterFacts facts, AdoptedAccess access) {
 
     private Remedy stopManually(URI url) {
         if (access.restorableOnHosts()) {
-            return Remedy.shell("sudo " + access.stopMemberCommand())
-                    .comment("on the node that serves " + url);
+            return OutageAdvice.stopMember(access).comment("on the node that serves " + url);
         }
         return Remedy.check("stop the etcd at %s, and keep it from restarting".formatted(url));
     }

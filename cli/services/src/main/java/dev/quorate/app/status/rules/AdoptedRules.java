@@ -1,6 +1,5 @@
 package dev.quorate.app.status.rules;
 
-import dev.quorate.Remedy;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
@@ -8,6 +7,7 @@ import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.observe.EndpointView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult.NoResponse;
+import dev.quorate.manager.plan.OutageAdvice;
 import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ManagedSpec;
@@ -74,10 +74,10 @@ final class AdoptedRules {
             if (endpoint.probe() instanceof NoResponse(var reason, var _)
                     && endpoint.superseded()) {
                 String host = Urls.host(endpoint.url());
-                String stop = access.stopCommand();
+
                 conditions.add(
                         Condition.of(Reason.SEPARATE_CLUSTER, host, "etcd at " + reason)
-                                .withRemedy(Remedy.shell("sudo " + stop).comment("on " + host)));
+                                .withRemedy(OutageAdvice.stopNode(access).comment("on " + host)));
             }
         }
         if (!conditions.isEmpty()) {
@@ -90,7 +90,7 @@ final class AdoptedRules {
                             last.remedy()
                                     .orElseThrow()
                                     .then(
-                                            AdoptedAccess.saveReturnedWrites(
+                                            OutageAdvice.saveReturnedWrites(
                                                     facts.name(), restored))));
         }
         return conditions;
