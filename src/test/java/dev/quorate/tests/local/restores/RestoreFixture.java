@@ -10,6 +10,8 @@ import dev.quorate.backup.archiver.ArchiveSettings;
 import dev.quorate.backup.archiver.ChangeListener;
 import dev.quorate.backup.archiver.ClusterArchiver;
 import dev.quorate.backup.archiver.TestArchiveSettings;
+import dev.quorate.backup.catalog.Lineages;
+import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.Stores;
@@ -428,11 +430,13 @@ final class RestoreFixture implements AutoCloseable {
         var startArchiver = archived();
         var holdings =
                 new RestorableCatalog(
-                        startArchiver
-                                .backups()
-                                .catalog()
-                                .markedFor(cluster.pki().signer().verifyingKey()),
-                        startArchiver.catalog());
+                        new StoredHistory(
+                                startArchiver
+                                        .backups()
+                                        .catalog()
+                                        .markedFor(cluster.pki().signer().verifyingKey()),
+                                startArchiver.catalog(),
+                                Lineages.NONE));
         return holdings.chain(holdings.lineages().getFirst(), revision).orElseThrow();
     }
 

@@ -13,6 +13,7 @@ import dev.quorate.restore.plan.SnapshotHistorySearch.Generation;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -32,7 +33,10 @@ import java.util.stream.Stream;
 ///   key to its deletion.
 /// - A gap has neither. The search continues past it only if a generation spans the gap.
 record DeleteSearch(
-        RestorableCatalog catalog, LogSearch log, SnapshotHistorySearch snapshotSearch) {
+        RestorableCatalog catalog,
+        LogSearch log,
+        SnapshotHistorySearch snapshotSearch,
+        InstantSource clock) {
     sealed interface Answer {}
 
     /// @param time the time of the deletion; empty if it was found only in a snapshot
@@ -59,7 +63,10 @@ record DeleteSearch(
     Optional<Answer> find(byte[] key, Instant until) throws IOException, InterruptedException {
         var timeline =
                 Timeline.of(
-                        catalog.backups(), catalog.log(), snapshotSearch.origins(), Instant.now());
+                        catalog.backups(),
+                        catalog.log(),
+                        catalog.history().lineages().manifests(),
+                        clock.instant());
 
         boolean known = until.isBefore(Instant.MAX);
         // The lineages of a cluster that has lost its history count only if there are no others.

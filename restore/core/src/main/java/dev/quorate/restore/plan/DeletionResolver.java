@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.KeyText;
 import dev.quorate.Text;
+import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.RecoveryWindow.Range;
 import dev.quorate.restore.plan.DeleteSearch.Deletion;
 import dev.quorate.restore.plan.DeleteSearch.Undetermined;
@@ -31,7 +32,7 @@ final class DeletionResolver {
         this.resolver = resolver;
         this.catalog = resolver.catalog();
         this.live = resolver.live();
-        this.search = new DeleteSearch(catalog, resolver.log(), resolver.bases());
+        this.search = new DeleteSearch(catalog, resolver.log(), resolver.bases(), resolver.clock());
         this.target = target;
     }
 
@@ -89,31 +90,30 @@ final class DeletionResolver {
                                             Optional.empty())),
                             Optional.empty());
             case Deletion deletion ->
-                    resolver.at(
-                            target,
-                            deletion.lineage(),
-                            deletion.revision() - 1,
-                            explanation(deletion));
+                    at(deletion.lineage(), deletion.revision() - 1, List.of(reason(deletion)));
         };
     }
 
-    private List<String> explanation(Deletion deletion) {
-        var explanation = new ArrayList<String>();
-        explanation.add(
-                "Key '%s' was deleted at revision %d%s. Using the revision before it."
-                        .formatted(
-                                KeyText.of(target.key()),
-                                deletion.revision(),
-                                deletion.time()
-                                        .map(TimeExplanation::between)
-                                        .map(when -> ", " + when)
-                                        .orElse("")));
+    private String reason(Deletion deletion) {
+        return "Key '%s' was deleted at revision %d%s. Using the revision before it."
+                .formatted(
+                        KeyText.of(target.key()),
+                        deletion.revision(),
+                        deletion.time()
+                                .map(TimeExplanation::between)
+                                .map(when -> ", " + when)
+                                .orElse(""));
+    }
+
+    /// Resolves the last revision before the deletion, and says which changes were not searched.
+    Resolution at(LineageId lineage, long revision, List<String> reason) throws IOException {
+        var explanation = new ArrayList<>(reason);
         if (isOutrun()) {
             explanation.add(
                     "Revisions %d to %d are not archived yet, and were not searched."
                             .formatted(lastSearched().last() + 1, live.orElseThrow().revision()));
         }
-        return explanation;
+        return resolver.at(target, lineage, revision, explanation);
     }
 
     /// A busy cluster is always slightly ahead of its backups. That alone is no reason to refuse,

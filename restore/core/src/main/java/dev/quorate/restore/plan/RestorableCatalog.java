@@ -6,6 +6,7 @@ import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.log.ArchiveEvidence;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Entry;
@@ -23,39 +24,51 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/// The backups and archive segments of one cluster.
+/// Finds the chains of backups and segments that restore the points of one history.
 ///
 /// @param highest the newest backup and revision that this manager has uploaded
 /// @param pendingSegments the number of local segments that are not uploaded yet
-public record RestorableCatalog(
-        Catalog backups, LogCatalog log, HighWatermark highest, int pendingSegments) {
+public record RestorableCatalog(StoredHistory history, HighWatermark highest, int pendingSegments) {
     /// Creates a catalog without any local knowledge of the backup store.
-    public RestorableCatalog(Catalog backups, LogCatalog log) {
-        this(backups, log, HighWatermark.NONE, 0);
+    public RestorableCatalog(StoredHistory history) {
+        this(history, HighWatermark.NONE, 0);
+    }
+
+    public Catalog backups() {
+        return history.backups();
+    }
+
+    public LogCatalog log() {
+        return history.log();
+    }
+
+    private RestorableCatalog with(Catalog backups, LogCatalog log) {
+        return new RestorableCatalog(
+                new StoredHistory(backups, log, history.lineages()), highest, pendingSegments);
     }
 
     /// Returns a copy with another archive catalog.
     public RestorableCatalog withLog(LogCatalog other) {
-        return new RestorableCatalog(backups, other, highest, pendingSegments);
+        return with(backups(), other);
     }
 
     /// Returns a copy without the given backup.
     public RestorableCatalog without(Backup backup) {
-        return new RestorableCatalog(backups.without(backup), log, highest, pendingSegments);
+        return with(backups().without(backup), log());
     }
 
     /// Returns a copy with only the backups that have the users and roles of the given one.
     public RestorableCatalog withUsersOf(Backup base) {
         List<Backup> same =
-                backups.backups().stream()
+                backups().backups().stream()
                         .filter(other -> other.manifest().auth().equals(base.manifest().auth()))
                         .toList();
-        return new RestorableCatalog(backups.keeping(same), log, highest, pendingSegments);
+        return with(backups().keeping(same), log());
     }
 
     /// Returns the objects that this catalog lacks because the store did not return them.
     UnreadObjects unread() {
-        return backups.unread().and(log.unread());
+        return backups().unread().and(log().unread());
     }
 
     /// Returns whether the backup is part of the cluster's own history, which an imported file is
@@ -65,7 +78,7 @@ public record RestorableCatalog(
     }
 
     public List<Backup> usable() {
-        return backups.backups().stream().filter(Backup::selectable).toList();
+        return backups().backups().stream().filter(Backup::selectable).toList();
     }
 
     /// Returns the usable backups of a lineage, ordered by revision.
@@ -76,7 +89,7 @@ public record RestorableCatalog(
     /// Returns the backups of a lineage from which a named revision or time may start, ordered by
     /// revision; see [Backup#canBeBase].
     List<Backup> bases(LineageId lineage) {
-        return backups.backups().stream()
+        return backups().backups().stream()
                 .filter(backup -> backup.lineage().equals(lineage) && backup.canBeBase())
                 .sorted(Comparator.comparingLong(backup -> backup.manifest().revision()))
                 .toList();
@@ -84,16 +97,16 @@ public record RestorableCatalog(
 
     /// Returns the segments of a lineage, ordered by revision.
     public List<Entry> segments(LineageId lineage) {
-        return log.segments(lineage);
+        return log().segments(lineage);
     }
 
     public RecoveryWindow window() {
-        return RecoveryWindow.of(backups, log);
+        return RecoveryWindow.of(backups(), log());
     }
 
     /// Returns the revisions that need no suspect backup.
     RecoveryWindow selectableWindow() {
-        return RecoveryWindow.ofSelectable(backups, log);
+        return RecoveryWindow.ofSelectable(backups(), log());
     }
 
     /// Leaves out the lineages of a cluster that has lost its history, unless there are no others;
@@ -104,7 +117,7 @@ public record RestorableCatalog(
     }
 
     boolean isLost(LineageId lineage) {
-        return backups.isLost(lineage);
+        return backups().isLost(lineage);
     }
 
     /// Returns the restorable lineages, most recent first.
@@ -120,14 +133,14 @@ public record RestorableCatalog(
     /// backups.
     List<LineageEnd> lineageEnds() {
         return Stream.concat(
-                        backups.backups().stream()
+                        backups().backups().stream()
                                 .filter(this::takenByTrusted)
                                 .map(backup ->
                                         new LineageEnd(
                                                 backup.lineage(),
                                                 backup.manifest().revision(),
                                                 backup.manifest().takenAt())),
-                        log.segments().stream()
+                        log().segments().stream()
                                 .map(entry ->
                                         new LineageEnd(
                                                 entry.lineage(),
@@ -157,10 +170,10 @@ public record RestorableCatalog(
     /// Returns the highest known revision of any lineage, or 0.
     public long highestRevision() {
         return LongStream.concat(
-                        backups.backups().stream()
+                        backups().backups().stream()
                                 .filter(Backup::trusted)
                                 .mapToLong(backup -> backup.manifest().revision()),
-                        log.segments().stream().mapToLong(Entry::last))
+                        log().segments().stream().mapToLong(Entry::last))
                 .max()
                 .orElse(0);
     }
@@ -168,17 +181,17 @@ public record RestorableCatalog(
     /// Returns the last backup taken by this manager if it is missing from the backup store.
     Optional<BackupId> missingBackup() {
         return highest.backup()
-                .filter(id -> !backups.unread().backups().contains(id))
+                .filter(id -> !backups().unread().backups().contains(id))
                 .filter(id ->
-                        backups.backups().stream()
+                        backups().backups().stream()
                                 .noneMatch(backup -> backup.id().equals(id) && backup.trusted()));
     }
 
     /// Returns the last revision archived by this manager if it is missing from the backup store.
     Optional<HighWatermark.Archived> missingChanges() {
         return highest.archived()
-                .filter(mark -> !log.unread().hasRevision(mark.lineage(), mark.revision()))
-                .filter(mark -> log.lastRevision(mark.lineage()) < mark.revision());
+                .filter(mark -> !log().unread().hasRevision(mark.lineage(), mark.revision()))
+                .filter(mark -> log().lastRevision(mark.lineage()) < mark.revision());
     }
 
     /// Returns the range that ends at the latest point that needs no suspect backup.
@@ -208,7 +221,7 @@ public record RestorableCatalog(
     /// Returns the last range of each lineage that has replaced [#newestRange], possibly on
     /// purpose, most recent first; see [Catalog#undecided].
     List<Range> undecided() {
-        List<LineageId> undecided = backups.undecided();
+        List<LineageId> undecided = backups().undecided();
         return window().newest().stream()
                 .filter(range -> undecided.contains(range.lineage()))
                 .toList();
@@ -231,8 +244,8 @@ public record RestorableCatalog(
     /// one that is not suspect, then the highest verification level, then the nearest revision.
     /// Otherwise, it takes the later snapshot with the earliest users and roles, and truncates it.
     Optional<RestoreChain> chain(LineageId lineage, long revision, Instant time) {
-        if (log.mismatchAllowed()) {
-            return withLog(log.withMismatchAllowed(false))
+        if (log().mismatchAllowed()) {
+            return withLog(log().withMismatchAllowed(false))
                     .bestChain(lineage, revision, time)
                     .or(() -> bestChain(lineage, revision, time));
         }
@@ -299,7 +312,7 @@ public record RestorableCatalog(
             return Optional.of(new RestoreChain(base, revision, List.of()));
         }
         return runs(base.lineage())
-                .filter(run -> run.continues(from) && log.reach(base.manifest(), run) >= revision)
+                .filter(run -> run.continues(from) && log().reach(base.manifest(), run) >= revision)
                 .findFirst()
                 .map(run ->
                         new RestoreChain(
@@ -316,7 +329,7 @@ public record RestorableCatalog(
         if (chain.segments().isEmpty()) {
             return chain.revision();
         }
-        var evidence = ArchiveEvidence.of(backups, log);
+        var evidence = ArchiveEvidence.of(backups(), log());
         long confirmed =
                 runs(chain.lineage())
                         .filter(run -> run.segments().contains(chain.segments().getLast()))
@@ -327,7 +340,7 @@ public record RestorableCatalog(
     }
 
     private Stream<Run> runs(LineageId lineage) {
-        return log.runs().stream().filter(run -> run.lineage().equals(lineage));
+        return log().runs().stream().filter(run -> run.lineage().equals(lineage));
     }
 
     /// Returns the segments that follow a revision without a gap.

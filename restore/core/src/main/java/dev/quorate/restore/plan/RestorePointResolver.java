@@ -18,6 +18,7 @@ import dev.quorate.restore.plan.TimeSearch.Outside;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -32,7 +33,8 @@ public record RestorePointResolver(
         RestorableCatalog catalog,
         LogSearch log,
         SnapshotHistorySearch bases,
-        Optional<LiveRevision> live) {
+        Optional<LiveRevision> live,
+        InstantSource clock) {
 
     /// A resolved revision that may still turn out to have no chain.
     private record Resolved(
@@ -112,9 +114,20 @@ public record RestorePointResolver(
                 .orThrow();
     }
 
+    /// Resolves `--before-delete` for a deletion that began before the key was removed.
+    ///
+    /// @param reason says when it began
+    public Resolution beforeDeletion(
+            RestoreTarget.BeforeDelete target,
+            LineageId lineage,
+            long revision,
+            List<String> reason)
+            throws IOException {
+        return new DeletionResolver(this, target).at(lineage, revision, reason);
+    }
+
     /// Resolves a target whose revision the caller has determined.
-    public Resolution at(
-            RestoreTarget target, LineageId lineage, long revision, List<String> explanation)
+    Resolution at(RestoreTarget target, LineageId lineage, long revision, List<String> explanation)
             throws IOException {
         return take(target, new Resolved(lineage, revision, Optional.empty(), explanation));
     }
@@ -269,7 +282,7 @@ public record RestorePointResolver(
     private TimeSearch.Answer search(Instant time) throws IOException {
         // A mismatch concerns the data, not the times. The revision is refused afterward.
         var timed = catalog.withLog(catalog.log().withMismatchAllowed(true));
-        return new TimeSearch(timed, log, live).at(time);
+        return new TimeSearch(timed, log, live, clock).at(time);
     }
 
     private Unreachable ambiguous(Instant time, TimeSearch.Ambiguous answer) {

@@ -1,6 +1,5 @@
 package dev.quorate.restore.plan;
 
-import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
 import dev.quorate.backup.snapshot.mvcc.EntryCursor;
@@ -54,10 +53,4 @@ public interface SnapshotHistorySearch {
     /// Returns the generations of a key that a snapshot still contains, oldest first.
     List<Generation> generations(Manifest snapshot, byte[] key)
             throws IOException, InterruptedException;
-
-    /// Returns the origins of the lineages. Without them, a restored lineage appears to have a gap
-    /// at its start.
-    default List<LineageManifest> origins() throws IOException {
-        return List.of();
-    }
 }

@@ -9,6 +9,7 @@ import dev.quorate.backup.inspect.KeyEvent;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -19,7 +20,11 @@ import java.util.stream.Stream;
 /// no recorded history has no answer, and neither has a time that the clock showed twice.
 ///
 /// @param live the revision of the running cluster, which belongs to the most recent lineage
-record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevision> live) {
+record TimeSearch(
+        RestorableCatalog catalog,
+        LogSearch log,
+        Optional<LiveRevision> live,
+        InstantSource clock) {
     static final Duration DOUBT_MAX = KeyEvent.DOUBT_MAX;
 
     private static final String CLOCK_JUMPED = "the daemon's clock has jumped";
@@ -88,7 +93,7 @@ record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevisio
                         lineage,
                         log,
                         time,
-                        live.map(LiveRevision::at).orElseGet(Instant::now));
+                        live.map(LiveRevision::at).orElseGet(clock::instant));
         var candidates = evidence.candidates(lineage);
         if (candidates.isPresent()) {
             return new Ambiguous(candidates.get(), CLOCK_JUMPED);

@@ -1,24 +1,36 @@
 package dev.quorate.restore.rebuild;
 
 import dev.quorate.OperatorException;
+import dev.quorate.TransferListener;
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.history.UnrecordedForks.Scratch;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Unusable;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.manager.host.local.ScratchDirectory;
+import dev.quorate.restore.plan.LiveRevision;
+import dev.quorate.restore.plan.LogSearch;
 import dev.quorate.restore.plan.Resolution;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestoreChain;
+import dev.quorate.restore.plan.RestorePointResolver;
+import dev.quorate.restore.plan.SnapshotHistorySearch.Generation;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// The repository and archive from which a restore fetches its inputs.
+/// The repository and archive in which a restore searches for its target, and from which it fetches
+/// its inputs.
 ///
 /// @param catalog the archive catalog from which the chain was selected
 /// @param fallbacks the catalog to search for another chain if an object is corrupt; empty to allow
@@ -45,6 +57,55 @@ public record RestoreRepository(
 
     public RestoreRepository(BackupRepository backups, ChangeLog log, LogCatalog catalog) {
         this(backups, log, catalog, Optional.empty());
+    }
+
+    /// Returns a resolver that searches the segments and the snapshots of this repository.
+    ///
+    /// @param scratch is called only for a download, so that other queries create nothing
+    public RestorePointResolver resolver(
+            RestorableCatalog history,
+            Scratch scratch,
+            Optional<LiveRevision> live,
+            InstantSource clock) {
+        var segments =
+                new LogSearch(
+                        (lineage, after) -> log.read(catalog, lineage, after, scratch.create()));
+        return new RestorePointResolver(
+                history,
+                segments,
+                (snapshot, key) -> generations(snapshot, key, scratch.create()),
+                live,
+                clock);
+    }
+
+    private List<Generation> generations(Manifest snapshot, byte[] key, ScratchDirectory scratch)
+            throws IOException {
+        scratch.requireSpace(snapshot.raw().bytes() - backups.reader().reuse().bytes());
+        var file = scratch.newFile();
+        try {
+            backups.reader().stage(snapshot, file, TransferListener.none());
+            try (var database = SnapshotFile.open(file)) {
+                return Generation.of(database.entries(), key);
+            }
+        } finally {
+            Files.deleteIfExists(file);
+        }
+    }
+
+    /// Refuses identities that open only a part of a chain. The recipients may have changed after
+    /// its snapshot.
+    public void requireDecryptable(RestoreChain chain) throws IOException {
+        backups.reader().requireDecryptable(chain.base().manifest());
+        log.requireDecryptable(chain.segments());
+    }
+
+    /// Downloads the inputs of a chain for a reader that builds no file. The caller closes them.
+    public StagedInputs fetch(
+            RestoreChain chain, ScratchDirectory scratch, TransferListener listener)
+            throws IOException, InterruptedException {
+        backups.reader().requireDecryptable(chain.base().manifest());
+        scratch.requireSpace(chain.rawBytes() - backups.reader().reuse().bytes());
+        return StagedInputs.fetch(this, chain, scratch, listener);
     }
 
     /// Returns a copy for a reader of keys, whose fallback may have any users and roles.

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.backup.catalog.LineageManifest;
-import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.manager.spec.value.Incarnation;
@@ -192,25 +191,13 @@ class BeforeDeleteTest {
                         OTHER.clusterId(),
                         Optional.of(new LineageOrigin("dev", TestRepository.LINEAGE, 60)),
                         TestRepository.received(61));
-        var informed =
-                new SnapshotHistorySearch() {
-                    @Override
-                    public List<Generation> generations(Manifest snapshot, byte[] key) {
-                        return List.of();
-                    }
-
-                    @Override
-                    public List<LineageManifest> origins() {
-                        return List.of(restored);
-                    }
-                };
         var last = beforeDelete(Optional.empty());
         var earlier = beforeDelete(Optional.of(TestRepository.received(40)));
 
         assertThat(unreachable(last).problem()).contains("revisions 2 to 62");
         assertThat(chosen(earlier).revision()).isEqualTo(32);
-        assertThat(shelf.resolver(Optional.empty(), informed).resolve(last).orThrow().revision())
-                .isEqualTo(32);
+        shelf.lineages.add(restored);
+        assertThat(chosen(last).revision()).isEqualTo(32);
     }
 
     @Test

@@ -9,6 +9,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Problem;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.catalog.UnreadObjects;
@@ -18,6 +19,7 @@ import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.format.WriterId;
+import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Unusable;
 import dev.quorate.backup.store.ObjectKey;
@@ -31,6 +33,7 @@ import dev.quorate.manager.spec.value.MemberId;
 import org.junit.jupiter.api.Test;
 
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
@@ -124,22 +127,25 @@ class RestorePointResolverTest {
                         List.of());
         return new RestorePointResolver(
                 new RestorableCatalog(
-                        trust.map(catalog::markedFor).orElse(catalog),
-                        new LogCatalog(
-                                "dev",
-                                List.of(),
-                                List.of(),
-                                List.of(),
-                                List.of(),
-                                false,
-                                UnreadObjects.NONE),
+                        new StoredHistory(
+                                trust.map(catalog::markedFor).orElse(catalog),
+                                new LogCatalog(
+                                        "dev",
+                                        List.of(),
+                                        List.of(),
+                                        List.of(),
+                                        List.of(),
+                                        false,
+                                        UnreadObjects.NONE),
+                                Lineages.NONE),
                         highest,
                         waiting),
                 new LogSearch((_, _) -> {
                     throw new AssertionError("there is no log");
                 }),
                 (_, _) -> List.of(),
-                Optional.empty());
+                Optional.empty(),
+                InstantSource.system());
     }
 
     private static Backup chosen(RestorePointResolver chooser, RestoreTarget target)
@@ -234,7 +240,11 @@ class RestorePointResolverTest {
                         UnreadObjects.NONE);
         var chooser =
                 new RestorePointResolver(
-                        among.catalog().withLog(log), among.log(), among.bases(), Optional.empty());
+                        among.catalog().withLog(log),
+                        among.log(),
+                        among.bases(),
+                        Optional.empty(),
+                        among.clock());
 
         for (long revision : new long[] {101, 103}) {
             var refusal = refusal(chooser, new RestoreTarget.Revision(revision));
@@ -370,7 +380,8 @@ class RestorePointResolverTest {
         var live = Optional.of(new LiveRevision(700, true, Instant.EPOCH));
 
         var choice =
-                new RestorePointResolver(among.catalog(), among.log(), among.bases(), live)
+                new RestorePointResolver(
+                                among.catalog(), among.log(), among.bases(), live, among.clock())
                         .resolve(new RestoreTarget.Snapshot(suspect.id().toString()))
                         .orThrow();
 

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
@@ -46,7 +47,11 @@ class RestoredUsersTest {
 
     private RestorePointResolver resolver(RestorableCatalog catalog) {
         return new RestorePointResolver(
-                catalog, stored.search(catalog.log()), (_, _) -> List.of(), Optional.empty());
+                catalog,
+                stored.search(catalog.log()),
+                (_, _) -> List.of(),
+                Optional.empty(),
+                InstantSource.system());
     }
 
     @Test

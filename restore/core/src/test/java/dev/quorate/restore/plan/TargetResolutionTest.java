@@ -29,6 +29,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
@@ -123,7 +124,8 @@ class TargetResolutionTest {
                         shelf.restorableCatalog().withLog(log),
                         shelf.search(log),
                         (_, _) -> List.of(),
-                        Optional.empty());
+                        Optional.empty(),
+                        InstantSource.system());
 
         var refusal = ((Unreachable) resolver.resolve(new RestoreTarget.Latest())).exception();
 

@@ -2,6 +2,8 @@ package dev.quorate.restore.plan;
 
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.catalog.UnreadObjects;
@@ -10,6 +12,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.format.WriterId;
+import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.segment.ActiveSegment;
@@ -34,6 +37,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -48,6 +52,7 @@ public final class TestRepository implements AutoCloseable {
     public static final Instant NOON = Instant.parse("2026-01-01T12:00:00Z");
 
     public final SigningKey key = SigningKey.create();
+    final List<LineageManifest> lineages = new ArrayList<>();
     private final Path root;
     private final BackupStore store;
     private final List<Backup> backups = new ArrayList<>();
@@ -337,16 +342,18 @@ public final class TestRepository implements AutoCloseable {
 
     public RestorableCatalog restorableCatalog() throws IOException {
         return new RestorableCatalog(
-                new Catalog(
-                                "dev",
-                                Optional.empty(),
-                                backups,
-                                List.of(),
-                                List.of(),
-                                UnreadObjects.NONE,
-                                List.of())
-                        .markedFor(key.verifyingKey()),
-                log().catalog());
+                new StoredHistory(
+                        new Catalog(
+                                        "dev",
+                                        Optional.empty(),
+                                        backups,
+                                        List.of(),
+                                        List.of(),
+                                        UnreadObjects.NONE,
+                                        List.of())
+                                .markedFor(key.verifyingKey()),
+                        log().catalog(),
+                        Lineages.of(lineages, List.of())));
     }
 
     LogSearch search(LogCatalog catalog) {
@@ -362,7 +369,11 @@ public final class TestRepository implements AutoCloseable {
             throws IOException {
         var restorableCatalog = restorableCatalog();
         return new RestorePointResolver(
-                restorableCatalog, search(restorableCatalog.log()), bases, live);
+                restorableCatalog,
+                search(restorableCatalog.log()),
+                bases,
+                live,
+                InstantSource.system());
     }
 
     @Override

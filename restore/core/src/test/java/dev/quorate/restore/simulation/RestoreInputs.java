@@ -1,16 +1,17 @@
 package dev.quorate.restore.simulation;
 
+import dev.quorate.backup.catalog.Lineages;
+import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.manager.host.local.ScratchDirectory;
-import dev.quorate.restore.plan.LogSearch;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestorePointResolver;
 import dev.quorate.restore.rebuild.RestoreRepository;
 
 import java.io.IOException;
-import java.util.List;
+import java.time.InstantSource;
 import java.util.Optional;
 
 /// The inputs of a restore: a cluster's backups and archive, with their catalogs read once.
@@ -26,17 +27,15 @@ record RestoreInputs(
                 backups,
                 log,
                 new RestorableCatalog(
-                        backups.catalog().markedFor(site.key().verifyingKey()), log.catalog()),
+                        new StoredHistory(
+                                backups.catalog().markedFor(site.key().verifyingKey()),
+                                log.catalog(),
+                                Lineages.NONE)),
                 ScratchDirectory.at(site.cluster().state().scratch()));
     }
 
-    /// Returns a resolver that does not support searching for deleted keys.
     RestorePointResolver resolver() {
-        return new RestorePointResolver(
-                catalog,
-                new LogSearch((lineage, after) -> log.read(catalog.log(), lineage, after, scratch)),
-                (_, _) -> List.of(),
-                Optional.empty());
+        return archive().resolver(catalog, () -> scratch, Optional.empty(), InstantSource.system());
     }
 
     RestoreRepository archive() {

@@ -130,7 +130,7 @@ public final class DrillService {
             throws IOException, InterruptedException {
         var objects = new ObjectCheck(scope.savedFiles(), scope.identities());
         // A drill must report corruption, not work around it.
-        RestoreRepository source = plan.sources().source(plan.point().target()).withoutFallback();
+        RestoreRepository source = plan.repository().withoutFallback();
         return new DrillRunner(scope.managerState(), source, plan.restore(), settings, objects)
                 .run(listeners);
     }

@@ -69,7 +69,7 @@ public final class InventoryService {
             StoredHistory history = own.ownHistory(all);
             var catalog = history.backups();
             var log = history.log();
-            var chain = new RestorableCatalog(catalog, log).newest();
+            var chain = new RestorableCatalog(history).newest();
             // An adopted cluster is restored to a file.
             int members = cluster.spec().desiredMembers().orElse(0);
             var restore =

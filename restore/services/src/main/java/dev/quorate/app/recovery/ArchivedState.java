@@ -5,6 +5,7 @@ import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.restore.ArchiveWait;
 import dev.quorate.backup.capture.SourceSelector;
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
@@ -12,6 +13,7 @@ import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.history.RecordedState;
+import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.segment.EncryptionHeader;
 import dev.quorate.manager.control.Cluster;
@@ -114,7 +116,8 @@ record ArchivedState(Cluster cluster, BackupScope scope, ProgressListener progre
     }
 
     private RestorableCatalog restorable() throws IOException, InterruptedException {
-        return new RestorableCatalog(scope.catalog(), scope.log().catalog());
+        return new RestorableCatalog(
+                new StoredHistory(scope.catalog(), scope.log().catalog(), Lineages.NONE));
     }
 
     /// Reads every object, even if the restore has just used this backup. The restore may have read

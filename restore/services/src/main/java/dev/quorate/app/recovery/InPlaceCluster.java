@@ -32,7 +32,6 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.SnapshotRebuilder;
 
 import java.io.IOException;
@@ -324,9 +323,7 @@ record InPlaceCluster(
     }
 
     SnapshotRebuilder rebuilder(RestoreService.Plan source) throws IOException {
-        RestorePlan plan = source.restore();
-        return new SnapshotRebuilder(
-                source.sources().source(plan.point().target()), plan, handle.clock());
+        return new SnapshotRebuilder(source.repository(), source.restore(), handle.clock());
     }
 
     /// Returns the loss of encryption for another cluster's data, if there is one.

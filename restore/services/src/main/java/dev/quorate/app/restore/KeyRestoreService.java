@@ -171,7 +171,10 @@ public final class KeyRestoreService {
         try (var _ = scope.repository().reader().reuse().open();
                 var transfer = progress.transfer()) {
             var point = sources.pointForKeys(target, decoder, progress);
-            var inputs = sources.fetchKeys(point, transfer);
+            var inputs =
+                    sources.source(target)
+                            .forKeys()
+                            .fetch(point.chain(), sources.scratch(), transfer);
             try {
                 var _ = RebuiltSnapshot.compare(inputs);
                 return new Selection(point, BackupKeys.load(inputs.rebuild(), keys), inputs);

@@ -9,7 +9,6 @@ import dev.quorate.TransferListener;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.catalog.LineageManifest;
-import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.BranchSelector;
@@ -18,9 +17,7 @@ import dev.quorate.backup.history.LostHistory;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.log.ChangeLog;
-import dev.quorate.backup.log.LogCursor;
 import dev.quorate.backup.repository.Successions.Replacement;
-import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.SpoolState;
@@ -33,36 +30,29 @@ import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.kubernetes.ObjectDeletionSearch;
 import dev.quorate.restore.plan.LiveRevision;
-import dev.quorate.restore.plan.LogSearch;
 import dev.quorate.restore.plan.NearestPoint;
 import dev.quorate.restore.plan.Resolution;
 import dev.quorate.restore.plan.RestorableCatalog;
-import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestorePointResolver;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.plan.SnapshotHistorySearch;
-import dev.quorate.restore.plan.SnapshotHistorySearch.Generation;
 import dev.quorate.restore.rebuild.RestoreRepository;
-import dev.quorate.restore.rebuild.StagedInputs;
 
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 
 /// The inputs for planning a restore: the current contents of the backup store, and the revision of
 /// the source cluster if it is running.
-public final class RestoreFacts implements SnapshotHistorySearch {
+public final class RestoreFacts {
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
     private static final String READING = "Reading the backup store and the cluster";
 
     private final BackupScope scope;
+    private final InstantSource clock;
     private final RestorableCatalog catalog;
     private final ChangeLog log;
     private final Optional<LiveRevision> live;
@@ -79,6 +69,7 @@ public final class RestoreFacts implements SnapshotHistorySearch {
 
     private RestoreFacts(
             BackupScope scope,
+            InstantSource clock,
             BranchSelector.Selection branch,
             long highestStored,
             RestorableCatalog catalog,
@@ -87,6 +78,7 @@ public final class RestoreFacts implements SnapshotHistorySearch {
             Optional<String> replaced) {
         this.replaced = replaced;
         this.scope = scope;
+        this.clock = clock;
         this.branch = branch;
         this.highestStored = highestStored;
         this.catalog = catalog;
@@ -98,7 +90,7 @@ public final class RestoreFacts implements SnapshotHistorySearch {
             BackupScope scope, RestoreTarget target, InstantSource clock, ProgressListener progress)
             throws IOException, InterruptedException {
         try (var _ = progress.task(READING)) {
-            return read(scope, target, cluster -> ask(cluster, clock), progress);
+            return read(scope, target, clock, cluster -> ask(cluster, clock), progress);
         }
     }
 
@@ -115,6 +107,7 @@ public final class RestoreFacts implements SnapshotHistorySearch {
             return read(
                     scope,
                     target,
+                    clock,
                     cluster -> down ? unconfirmed(seen) : ask(cluster, clock),
                     progress);
         }
@@ -126,7 +119,11 @@ public final class RestoreFacts implements SnapshotHistorySearch {
     }
 
     private static RestoreFacts read(
-            BackupScope scope, RestoreTarget target, LiveProbe probe, ProgressListener progress)
+            BackupScope scope,
+            RestoreTarget target,
+            InstantSource clock,
+            LiveProbe probe,
+            ProgressListener progress)
             throws IOException, InterruptedException {
         boolean active =
                 scope.cluster().isPresent()
@@ -156,11 +153,11 @@ public final class RestoreFacts implements SnapshotHistorySearch {
         boolean certain = live.filter(LiveRevision::certain).isPresent();
         return new RestoreFacts(
                 scope,
+                clock,
                 branch,
-                new RestorableCatalog(all.backups(), all.log()).highestRevision(),
+                new RestorableCatalog(all).highestRevision(),
                 new RestorableCatalog(
-                        history.backups(),
-                        history.log(),
+                        history,
                         highest.within(history, all),
                         certain ? 0 : pendingSegments(scope)),
                 log,
@@ -337,8 +334,8 @@ public final class RestoreFacts implements SnapshotHistorySearch {
                     Optional.empty());
         }
 
-        if (!(target instanceof RestoreTarget.BeforeDelete(var key, _))
-                || decoder.key(key).isEmpty()) {
+        if (!(target instanceof RestoreTarget.BeforeDelete deleted)
+                || decoder.key(deleted.key()).isEmpty()) {
             return resolution;
         }
         var search =
@@ -348,7 +345,8 @@ public final class RestoreFacts implements SnapshotHistorySearch {
                 && refusal.code() == ErrorCode.DELETION_NOT_ARCHIVED) {
             // Just before its key is removed, a namespace is already empty.
             NearestPoint removal = refusal.before().orElseThrow();
-            long intact = search.start(key, removal.lineage(), removal.revision()).revision();
+            long intact =
+                    search.start(deleted.key(), removal.lineage(), removal.revision()).revision();
             return new Resolution.Unreachable(
                     refusal.failure(),
                     refusal.code(),
@@ -360,16 +358,12 @@ public final class RestoreFacts implements SnapshotHistorySearch {
         if (!(resolution instanceof Resolution.Chosen(var point))) {
             return resolution;
         }
-        var start = search.start(key, point.lineage(), point.revision());
-        // The resolver's first sentence names the revision at which the key was removed.
-        var explanation =
-                new ArrayList<>(
-                        point.explanation()
-                                .subList(
-                                        start.revision() < point.revision() ? 1 : 0,
-                                        point.explanation().size()));
-        explanation.addAll(0, start.explanation());
-        return resolver().at(target, point.lineage(), start.revision(), explanation);
+        var start = search.start(deleted.key(), point.lineage(), point.revision());
+        if (start.revision() == point.revision()) {
+            return resolution;
+        }
+        return resolver()
+                .beforeDeletion(deleted, point.lineage(), start.revision(), start.explanation());
     }
 
     private Resolution resolveOrNameOtherStore(RestoreTarget target)
@@ -420,7 +414,8 @@ public final class RestoreFacts implements SnapshotHistorySearch {
     }
 
     RestorePointResolver resolver() {
-        return new RestorePointResolver(catalog, new LogSearch(this::openLog), this, live);
+        return new RestoreRepository(scope.repository(), log, catalog.log())
+                .resolver(catalog, this::scratch, live, clock);
     }
 
     /// Returns the source for a target. A named backup gets no fallback, because another backup may
@@ -440,58 +435,5 @@ public final class RestoreFacts implements SnapshotHistorySearch {
             scratch = scope.scratch();
         }
         return scratch;
-    }
-
-    /// Refuses identities that open only a part of a chain. The recipients may have changed after
-    /// its snapshot.
-    void requireDecryptable(RestoreChain chain) throws IOException {
-        scope.repository().reader().requireDecryptable(chain.base().manifest());
-        log.requireDecryptable(chain.segments());
-    }
-
-    /// Downloads the inputs of a restore point. The caller closes them.
-    StagedInputs fetch(RestorePoint point, TransferListener listener)
-            throws IOException, InterruptedException {
-        return fetch(point, source(point.target()), listener);
-    }
-
-    /// Like [#fetch(RestorePoint, TransferListener)], for a point from [#pointForKeys].
-    StagedInputs fetchKeys(RestorePoint point, TransferListener listener)
-            throws IOException, InterruptedException {
-        return fetch(point, source(point.target()).forKeys(), listener);
-    }
-
-    private StagedInputs fetch(
-            RestorePoint point, RestoreRepository source, TransferListener listener)
-            throws IOException, InterruptedException {
-        var chain = point.chain();
-        scope.repository().reader().requireDecryptable(chain.base().manifest());
-        scratch().requireSpace(chain.rawBytes() - scope.repository().reader().reuse().bytes());
-        return StagedInputs.fetch(source, chain, scratch(), listener);
-    }
-
-    private LogCursor openLog(LineageId lineage, long after) throws IOException {
-        return log.read(catalog.log(), lineage, after, scratch());
-    }
-
-    @Override
-    public List<LineageManifest> origins() throws IOException {
-        return branch.history().lineages().manifests();
-    }
-
-    @Override
-    public List<Generation> generations(Manifest snapshot, byte[] key)
-            throws IOException, InterruptedException {
-        scratch()
-                .requireSpace(snapshot.raw().bytes() - scope.repository().reader().reuse().bytes());
-        var file = scratch().newFile();
-        try {
-            scope.repository().reader().stage(snapshot, file, TransferListener.none());
-            try (var database = SnapshotFile.open(file)) {
-                return Generation.of(database.entries(), key);
-            }
-        } finally {
-            Files.deleteIfExists(file);
-        }
     }
 }

@@ -62,7 +62,7 @@ public record RestoreRun(
                 var _ = progress.resumable();
                 var transfer = progress.transfer()) {
             var report =
-                    new Restorer(planned.sources().source(plan.point().target()), plan, clock)
+                    new Restorer(planned.repository(), plan, clock)
                             .run(
                                     cluster,
                                     binaries,
@@ -119,17 +119,17 @@ public record RestoreRun(
             throws IOException, InterruptedException {
 
         var plan = planned.restore();
-        var sources = planned.sources();
+
         var time = new PhaseClock(clock);
         var staging = ScratchDirectory.at(stagingDirectory(file));
         try (var transfer = progress.transfer()) {
             var partial = staging.newFile();
             var rebuilt =
-                    new SnapshotRebuilder(sources.source(plan.point().target()), plan, clock)
+                    new SnapshotRebuilder(planned.repository(), plan, clock)
                             .writeTo(
                                     partial,
                                     Trailer.APPENDED,
-                                    sources.scratch(),
+                                    planned.sources().scratch(),
                                     staging,
                                     transfer);
             Files.move(partial, file);

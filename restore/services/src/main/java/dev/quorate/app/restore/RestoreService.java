@@ -35,6 +35,7 @@ import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.RestoredUsers;
 import dev.quorate.restore.rebuild.ContentSummary;
+import dev.quorate.restore.rebuild.RestoreRepository;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -122,6 +123,10 @@ public final class RestoreService {
                 case Undecided _ -> source.flatMap(ClusterSpec::desiredMembers).orElse(0);
                 case NewCluster _, ToFile _ -> spec.map(ManagedSpec::members).orElse(0);
             };
+        }
+
+        public RestoreRepository repository() {
+            return sources.source(point().target());
         }
 
         public RestorePreview.Lost lost() {
@@ -288,7 +293,9 @@ public final class RestoreService {
             return plan.inspected(Optional.empty(), skipped);
         }
         try (var transfer = progress.transfer();
-                var inputs = plan.sources().fetch(plan.point(), transfer)) {
+                var inputs =
+                        plan.repository()
+                                .fetch(plan.point().chain(), plan.sources().scratch(), transfer)) {
             var contents = RestoreContents.of(ContentSummary.of(inputs));
             var fetched =
                     new RestorePlan(
@@ -371,7 +378,7 @@ public final class RestoreService {
             return planCluster(request, cluster, progress);
         }
         Plan resolved = resolve(request, Optional.empty(), progress).orThrow();
-        resolved.sources().requireDecryptable(resolved.point().chain());
+        resolved.repository().requireDecryptable(resolved.point().chain());
         Plan plan = complete(resolved, Optional.empty(), /* resumed= */ false, /* compare= */ true);
         if (request.destination() instanceof ToFile(var file)) {
             requireWritable(file, plan);
@@ -408,7 +415,7 @@ public final class RestoreService {
         Optional<Unfinished> unfinished = Unfinished.read(clusters, cluster.name());
         clusters.registry().requireNameUnused(cluster.name());
         Plan resolved = resolve(request, unfinished, progress).orThrow();
-        resolved.sources().requireDecryptable(resolved.point().chain());
+        resolved.repository().requireDecryptable(resolved.point().chain());
         var begun = unfinished.filter(Unfinished::begun);
         var spec =
                 begun.isPresent()

@@ -1,7 +1,6 @@
 package dev.quorate.restore.simulation.history;
 
 import dev.quorate.TransferListener;
-import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.BranchSelector;
 import dev.quorate.backup.history.LiveContent;
@@ -15,12 +14,10 @@ import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.plan.LiveRevision;
-import dev.quorate.restore.plan.LogSearch;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestorePointResolver;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.plan.SnapshotHistorySearch.Generation;
 import dev.quorate.restore.rebuild.RebuildOptions;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
 import dev.quorate.restore.rebuild.RestoreRepository;
@@ -32,7 +29,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -131,7 +127,7 @@ record Restores(HistoryWorld world, BackupStore store, StoredHistory history) {
     }
 
     private RestorableCatalog catalog() {
-        return new RestorableCatalog(history.backups(), history.log());
+        return new RestorableCatalog(history);
     }
 
     private BackupRepository repository() {
@@ -139,21 +135,8 @@ record Restores(HistoryWorld world, BackupStore store, StoredHistory history) {
     }
 
     RestorePointResolver resolver(Optional<LiveRevision> live) {
-        ChangeLog log = log(world, store);
-        var search =
-                new LogSearch(
-                        (lineage, after) -> log.read(history.log(), lineage, after, world.scratch));
-        return new RestorePointResolver(catalog(), search, this::generations, live);
-    }
-
-    private List<Generation> generations(Manifest snapshot, byte[] key) throws IOException {
-        Path path = world.scratch.newFile();
-        repository().reader().stage(snapshot, path, TransferListener.none());
-        try (var file = SnapshotFile.open(path)) {
-            return Generation.of(file.entries(), key);
-        } finally {
-            Files.delete(path);
-        }
+        return new RestoreRepository(repository(), log(world, store), history.log())
+                .resolver(catalog(), () -> world.scratch, live, world);
     }
 
     interface Reader<T> {
