@@ -1,6 +1,8 @@
 package dev.quorate.tests.conventions;
 
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -372,6 +374,11 @@ class ArchitectureTest {
                     RepositorySummary.(of|write): InventoryService SnapshotBackup
                     # The resolver gives every time to TimeEvidence. The others only print it.
                     Time.at: RestorePointResolver RestoreOptions RestoreTarget
+                    # One call opens a history and selects its branch, and one resolves a target in it.
+                    BranchSelector.<init>: TrustedHistory
+                    Timeline.of: DeleteSearch TrustedHistory
+                    RestorePointResolver.(<init>|resolve): TargetResolver
+                    TargetResolver.<init>: KeyRestoreService RestorePlanner
                     """)
     void onlyTheGuardsCrossABoundary(String method, String callers) {
         var found =
@@ -385,6 +392,44 @@ class ArchitectureTest {
                                 access.getOriginOwner().getName().replaceAll(".*\\.|\\$.*", ""));
 
         assertThat(found).containsOnly(callers.split(" "));
+    }
+
+    /// A scope also hands out the store, the state and the private keys.
+    @Test
+    void readersOfAHistoryGetNoScope() {
+        noClasses()
+                .that()
+                .haveNameMatching(
+                        ".*\\.(TargetResolver|KeyRestoreService|KeyHistoryService|KubeRestoreService|RestoreAdvisor|kube\\.\\w+Service)(\\$.*)?")
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching(".*\\.BackupScope(\\$.*)?")
+                .check(product);
+    }
+
+    /// A simulation can set only the injected clock.
+    @Test
+    void readersOfAHistoryUseTheInjectedClock() {
+        noClasses()
+                .that()
+                .resideInAnyPackage(
+                        "dev.quorate.restore..",
+                        "dev.quorate.backup.history..",
+                        "dev.quorate.backup.inspect..",
+                        "dev.quorate.app.backup..",
+                        "dev.quorate.app.restore..",
+                        "dev.quorate.app.kube..",
+                        "dev.quorate.app.activity..")
+                .should()
+                .accessTargetWhere(
+                        describe(
+                                "reads the system's clock",
+                                access ->
+                                        access.getTarget()
+                                                .getFullName()
+                                                .matches(
+                                                        "java.time.(Instant.now|InstantSource.system)\\(\\)")))
+                .check(product);
     }
 
     /// Any other caller would bypass the saved credentials.

@@ -5,26 +5,20 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.TransferListener;
-import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.snapshot.rebuild.RebuildResult;
 import dev.quorate.backup.snapshot.rebuild.Trailer;
-import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.RestoredData;
-import dev.quorate.manager.apply.StagedMembers;
-import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.host.local.ScratchDirectory;
-import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.ClusterId;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.PhaseClock.Part;
 import dev.quorate.restore.install.EtcdutlRestore;
@@ -115,9 +109,11 @@ public record Restorer(
                 time.end(Part.REBUILD);
                 lock.check();
                 writeCheckpoint(cluster, rebuilt.snapshot());
-                var start = new Start(binaries, tool, command, user, timeout, steps);
+                var starter =
+                        new ClusterStarter(
+                                binaries, tool, tools.verifier(), command, user, timeout, clock);
                 RestoreVerification verification =
-                        install(cluster, lock, rebuilt.snapshot(), start, time);
+                        starter.start(cluster, lock, rebuilt.snapshot(), steps, time);
                 // Clean up first: a rerun gets here only while the cluster is still bootstrapping.
                 cleanUp(tool, cluster.spec(), placements);
                 ClusterRecord record = cluster.record();
@@ -147,69 +143,6 @@ public record Restorer(
             } finally {
                 Files.deleteIfExists(file);
             }
-        }
-    }
-
-    /// How [#install] starts the members.
-    ///
-    /// @param tool creates their data directories from the rebuilt file
-    /// @param timeout the time allowed for the members to start
-    public record Start(
-            EtcdBinaries binaries,
-            RestoredData tool,
-            String command,
-            String user,
-            Duration timeout,
-            OperationListener steps) {}
-
-    /// Stages the rebuilt data on the members, starts them, and compares them with it. A drill
-    /// takes these steps too.
-    public RestoreVerification install(
-            ManagedCluster cluster,
-            HeldLock lock,
-            RebuiltSnapshot snapshot,
-            Start start,
-            PhaseClock time)
-            throws IOException, InterruptedException {
-        keepAccess(cluster, plan.base(), clock);
-        List<Placement> members = Placement.initial(cluster.spec());
-        // A resumed restore may have installed some members, so it leaves the choice to the
-        // planner.
-        StagedMembers staged =
-                cluster.context()
-                        .staging(start.tool(), cluster.spec(), lock)
-                        .atFirstStep(cluster.state().journal().hasSteps() ? List.of() : members);
-        time.end(Part.INSTALL);
-
-        var request =
-                new Cluster.Request(
-                        new Intent.Restore(cluster.record().incarnation(), members),
-                        start.command(),
-                        start.user(),
-                        start.timeout());
-        var report =
-                cluster.run(request, lock, start.binaries(), Optional.of(staged), start.steps());
-        time.assign(Part.INSTALL, report.installTime());
-        time.end(Part.START);
-
-        RestoreVerification verification =
-                tools.verifier().apply(plan.base().clusterId(), snapshot.rebuilt()).verify(cluster);
-        time.end(Part.VERIFY);
-        return verification;
-    }
-
-    /// Lets Quorate connect as `root` if the backup has authentication enabled. That user always
-    /// exists (`server/auth/store.go`, AuthEnable), but the backup of an adopted cluster has no
-    /// user for Quorate.
-    public static void keepAccess(ManagedCluster cluster, Manifest base, InstantSource clock)
-            throws IOException {
-        if (base.auth().enabled()) {
-            cluster.pki()
-                    .issueClient(
-                            ClusterPki.OWN_CLIENT,
-                            "root",
-                            cluster.spec().tls().leafValidity(),
-                            clock.instant());
         }
     }
 

@@ -60,6 +60,10 @@ public record Catalog(
         }
     }
 
+    public boolean hasSeveralLineages() {
+        return backups.stream().map(Backup::lineage).distinct().count() > 1;
+    }
+
     /// Returns the revisions of all snapshots of a lineage, usable or not.
     public Set<Long> revisions(LineageId lineage) {
         return backups.stream()

@@ -4,20 +4,15 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
-import dev.quorate.TransferListener;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.history.BranchSelector;
 import dev.quorate.backup.history.Branches;
 import dev.quorate.backup.history.HistoryLedger;
-import dev.quorate.backup.history.LiveContent;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.history.UnrecordedForks;
-import dev.quorate.backup.inspect.KeyHistory;
-import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.ControlPlaneFiles.Version;
@@ -39,7 +34,6 @@ import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -167,7 +161,7 @@ public sealed class BackupScope implements AutoCloseable {
         return identities;
     }
 
-    public HistoryChoice choice() {
+    HistoryChoice choice() {
         return choice;
     }
 
@@ -318,7 +312,7 @@ public sealed class BackupScope implements AutoCloseable {
 
     /// Returns whether the backups have several lineages. Otherwise, output need not name one.
     public boolean hasSeveralLineages() throws IOException {
-        return catalog().backups().stream().map(Backup::lineage).distinct().count() > 1;
+        return catalog().hasSeveralLineages();
     }
 
     /// Returns the backup with this ID or ID prefix; see [Catalog#find].
@@ -362,53 +356,9 @@ public sealed class BackupScope implements AutoCloseable {
         return Branches.of(allBranches()).withUnrecorded(new UnrecordedForks(log(), this::scratch));
     }
 
-    /// Selects the branch to read; see [BranchSelector].
-    public BranchSelector.Selection select(StoredHistory all)
-            throws IOException, InterruptedException {
-        BranchSelector selector = selector(all);
-        return choice.branch().isPresent()
-                ? selector.selectNamed(choice.branch().get())
-                : selector.select();
-    }
-
-    /// Selects the branch to read for a lineage that the operator has named.
-    public BranchSelector.Selection select(StoredHistory all, LineageId target)
-            throws IOException, InterruptedException {
-        return choice.branch().isPresent() ? select(all) : selector(all).selectHaving(target);
-    }
-
-    private BranchSelector selector(StoredHistory all) throws IOException, InterruptedException {
-        return new BranchSelector(
-                all, new UnrecordedForks(log(), this::scratch), liveContent(), ownLineage());
-    }
-
     /// Returns the lineage that this manager wrote to last.
     public Optional<LineageId> ownLineage() throws IOException {
         return cluster.isEmpty() ? Optional.empty() : HistoryLedger.of(cluster.get()).lastLineage();
-    }
-
-    /// Returns the data of the running cluster, which is contacted only for a comparison.
-    private LiveContent liveContent() throws IOException {
-        if (cluster.isEmpty() || cluster.get().record().state() != State.ACTIVE) {
-            return LiveContent.UNAVAILABLE;
-        }
-        return LiveContent.of(cluster.get());
-    }
-
-    /// Opens the key history of the selected branch.
-    public KeyHistory history(TransferListener listener) throws IOException, InterruptedException {
-        return history(select(allBranches()).history(), listener);
-    }
-
-    /// Opens the key history of a branch. Snapshots replace the segments that they have
-    /// contradicted.
-    public KeyHistory history(StoredHistory branch, TransferListener listener) throws IOException {
-        var catalog = branch.log().withoutMismatches();
-        var timeline =
-                Timeline.of(
-                        branch.backups(), catalog, branch.lineages().manifests(), Instant.now());
-
-        return new KeyHistory(repository, log(), catalog, timeline, scratch(), listener);
     }
 
     /// Returns the cluster's spec from the state directory unless that is outdated, or else the one

@@ -21,10 +21,10 @@ import java.util.Optional;
 
 /// Searches the archive and the snapshots for changes to keys.
 public final class KeyHistoryService {
-    private final BackupScope scope;
+    private final TrustedHistory history;
 
-    public KeyHistoryService(BackupScope scope) {
-        this.scope = scope;
+    public KeyHistoryService(TrustedHistory history) {
+        this.history = history;
     }
 
     /// The bursts of deletions that a search found.
@@ -56,15 +56,15 @@ public final class KeyHistoryService {
             ProgressListener progress)
             throws IOException, InterruptedException {
         var timeline = search(query.deletions(), detector, progress);
-        var clusterExists = scope.clusterExists();
-        var onServers = scope.spec().filter(ClusterSpec::onServers).isPresent();
+        var clusterExists = history.cluster().exists();
+        var onServers = history.cluster().spec().filter(ClusterSpec::onServers).isPresent();
         var severalLineages = timeline.lineageHistories().size() > 1;
         return new Deletions(
                 detector.found().stream()
                         .map(burst ->
                                 DeletionBurst.of(
                                         burst,
-                                        scope.name(),
+                                        history.name(),
                                         clusterExists,
                                         onServers,
                                         severalLineages,
@@ -93,10 +93,7 @@ public final class KeyHistoryService {
             progress.note(end);
             return;
         }
-        Optional<ClusterView> view = Optional.empty();
-        if (scope.clusterExists()) {
-            view = ArchiveService.observe(scope.cluster().orElseThrow());
-        }
+        Optional<ClusterView> view = history.cluster().observe();
         long running = view.map(ClusterView::revision).orElse(0L);
         // A member without quorum may lag behind the others.
         if (running <= last && view.filter(seen -> seen.quorum().held()).isEmpty()) {
@@ -118,17 +115,17 @@ public final class KeyHistoryService {
                     "the running cluster is at revision %d, so it was rolled back or re-created; its changes since then were not searched"
                             .formatted(running));
         }
-        if (scope.isConfiguredStore()) {
-            progress.next(Subcommand.BACKUP_NOW.on(scope.name()).comment("then search again"));
+        if (history.cluster().backsUpHere()) {
+            progress.next(Subcommand.BACKUP_NOW.on(history.name()).comment("then search again"));
         }
     }
 
     private Timeline search(HistoryQuery query, HistoryVisitor visitor, ProgressListener progress)
             throws IOException, InterruptedException {
         try (var transfer = progress.transfer()) {
-            var history = scope.history(transfer);
-            history.read(query, visitor);
-            return history.timeline();
+            var keys = history.keys(transfer);
+            keys.read(query, visitor);
+            return keys.timeline();
         }
     }
 

@@ -66,7 +66,7 @@ public final class BackupLogCommand extends RepositoryCommand {
         return deletions == null ? printChanges() : printDeletions(deletions);
     }
 
-    private BackupScope openHistory() throws IOException {
+    private BackupScope openScope() throws IOException {
         return openForReading().choosing(history.choice()).withIdentities(identity.identities());
     }
 
@@ -78,7 +78,7 @@ public final class BackupLogCommand extends RepositoryCommand {
         KeyScope selected = search.keys(spec.commandLine());
         HistoryQuery query =
                 range.query(selected, services().clock().instant(), spec.commandLine());
-        try (var scope = openHistory()) {
+        try (var scope = openScope()) {
             List<String> options =
                     Stream.of(
                                     store.arguments(),
@@ -89,7 +89,7 @@ public final class BackupLogCommand extends RepositoryCommand {
                             .toList();
             return search.run(
                     scope.name(),
-                    services().keyHistory(scope),
+                    services().keyHistory(services().openHistory(scope, terminal())),
                     query,
                     options,
                     terminal(),
@@ -101,9 +101,10 @@ public final class BackupLogCommand extends RepositoryCommand {
         var selected = keys == null ? KeyScope.all() : keys.scope();
         var query = range.query(selected, services().clock().instant(), spec.commandLine());
         var terminal = terminal();
-        try (var scope = openHistory()) {
+        try (var scope = openScope()) {
             var view = KeyEventView.of(terminal, output.format, lines, values);
-            KeyHistoryService service = services().keyHistory(scope);
+            KeyHistoryService service =
+                    services().keyHistory(services().openHistory(scope, terminal()));
             Optional<TimelinePart> newest;
             try {
                 newest = service.read(values ? query.withValues() : query, view, terminal);

@@ -1,6 +1,7 @@
 package dev.quorate.cli.kube;
 
 import dev.quorate.Text;
+import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.app.kube.KubeDeletionService;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.KeyScope;
@@ -80,9 +81,10 @@ public final class KubeDeletedCommand extends BaseCommand {
                                     storage.arguments())
                             .flatMap(List::stream)
                             .toList();
+            TrustedHistory stored = services().openHistory(scope, terminal);
             var found =
                     services()
-                            .kubeDeletions(scope)
+                            .kubeDeletions(stored)
                             .find(query, storage.decoder(scope), options, terminal);
             terminal.print(
                     found,
@@ -99,7 +101,7 @@ public final class KubeDeletedCommand extends BaseCommand {
             if (found.routine() > 0) {
                 terminal.note(Text.count(found.routine(), "routine deletion") + " not shown.");
             }
-            services().keyHistory(scope).reportEnd(query, found.newest(), terminal);
+            services().keyHistory(stored).reportEnd(query, found.newest(), terminal);
             found.warnings().forEach(terminal::warning);
             for (var gap : found.gaps()) {
                 terminal.warning(

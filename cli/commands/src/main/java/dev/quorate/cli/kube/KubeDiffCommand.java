@@ -1,5 +1,6 @@
 package dev.quorate.cli.kube;
 
+import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.TargetOptions;
 import dev.quorate.restore.plan.RestoreTarget;
@@ -103,15 +104,17 @@ public final class KubeDiffCommand extends ObjectCommand {
                         : withScope(
                                 null,
                                 scope -> {
+                                    TrustedHistory stored =
+                                            services().openHistory(scope, terminal());
                                     // Both points may need the same snapshot.
                                     try (var _ = scope.repository().reader().reuse().open()) {
                                         return withKeys(
-                                                scope,
+                                                stored,
                                                 earlier,
                                                 "From",
                                                 from ->
                                                         withKeys(
-                                                                scope,
+                                                                stored,
                                                                 later,
                                                                 "To",
                                                                 to ->

@@ -1,6 +1,7 @@
 package dev.quorate.cli.kube;
 
 import dev.quorate.Text;
+import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.cli.option.HistoryRangeOptions;
 import dev.quorate.cli.option.OutputOptions;
@@ -56,9 +57,10 @@ public final class KubeHistoryCommand extends ObjectCommand {
                         file,
                         scope -> {
                             markIfUnverified(scope);
+                            TrustedHistory stored = services().openHistory(scope, terminal());
                             return file == null
-                                    ? withSavedKeys(service).history(scope, query, terminal())
-                                    : service.historyOfFile(scope, query, terminal());
+                                    ? withSavedKeys(service).history(stored, query, terminal())
+                                    : service.historyOfFile(stored, query, terminal());
                         });
         terminal()
                 .print(

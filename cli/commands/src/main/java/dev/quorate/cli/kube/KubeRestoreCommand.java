@@ -2,6 +2,7 @@ package dev.quorate.cli.kube;
 
 import dev.quorate.Text;
 import dev.quorate.app.restore.KubeRestoreService;
+import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.ConfirmOptions;
@@ -117,13 +118,19 @@ public final class KubeRestoreCommand extends BaseCommand {
                                 store.choice(spec.commandLine()))
                         .choosing(history.choice())
                         .withIdentities(identity.identities())) {
-            var service = services().kubeRestores(scope, storage.decoder(scope));
+            ObjectDecoder decoder = storage.decoder(scope);
             var config =
                     Kubeconfig.find(
                             new Kubeconfig.Selection(
                                     Optional.ofNullable(kubeconfig), Optional.ofNullable(context)),
                             environment().variables(),
                             "rbac.restoreObjects");
+            var service =
+                    services()
+                            .kubeRestores(
+                                    services().openHistory(scope, terminal),
+                                    scope.cluster(),
+                                    decoder);
             try (var plan =
                     wanted.isPresent()
                             ? service.plan(selection, wanted.get(), config, terminal)

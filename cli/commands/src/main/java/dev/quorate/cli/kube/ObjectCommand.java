@@ -3,6 +3,7 @@ package dev.quorate.cli.kube;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.app.kube.ObjectPresenter;
 import dev.quorate.app.kube.ObjectReport;
 import dev.quorate.app.kube.ObjectService;
@@ -176,13 +177,16 @@ abstract class ObjectCommand extends BaseCommand {
     final <T> T withKeys(RestoreTarget target, String label, Reader<BackupKeys, T> reader)
             throws IOException, InterruptedException {
         var file = target instanceof RestoreTarget.File(var path) ? path : null;
-        return withScope(file, scope -> withKeys(scope, target, label, reader));
+        return withScope(
+                file,
+                scope ->
+                        withKeys(services().openHistory(scope, terminal()), target, label, reader));
     }
 
     final <T> T withKeys(
-            BackupScope scope, RestoreTarget target, String label, Reader<BackupKeys, T> reader)
+            TrustedHistory stored, RestoreTarget target, String label, Reader<BackupKeys, T> reader)
             throws IOException, InterruptedException {
-        try (var selection = select(scope, target)) {
+        try (var selection = select(stored, target)) {
             var point = selection.point();
 
             terminal()
@@ -201,12 +205,12 @@ abstract class ObjectCommand extends BaseCommand {
         }
     }
 
-    private KeyRestoreService.Selection select(BackupScope scope, RestoreTarget target)
+    private KeyRestoreService.Selection select(TrustedHistory stored, RestoreTarget target)
             throws IOException, InterruptedException {
         try {
             ObjectDecoder decoder = saved == null ? ObjectDecoder.DEFAULT : saved;
             return services()
-                    .keyRestores(scope)
+                    .keyRestores(stored)
                     .selectExisting(target, KeyScope.all(), decoder, terminal());
         } catch (OperatorException refused) {
             throw refused.withRemedy(

@@ -125,7 +125,7 @@ public final class RestoreKeysCommand extends BaseCommand {
                 trust.open(services().repositories(), option.name, store.choice(spec.commandLine()))
                         .choosing(history.choice())
                         .withIdentities(identity.identities())) {
-            var service = services().keyRestores(scope);
+            var service = services().keyRestores(services().openHistory(scope, terminal()));
             try (var selection =
                     service.select(wanted, keys.scope(), terminal()).changedAfter(changedAfter)) {
                 view.point(selection.point());

@@ -3,10 +3,12 @@ package dev.quorate.app.activity;
 import dev.quorate.ErrorCode;
 import dev.quorate.Subcommand;
 import dev.quorate.app.Clusters;
+import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.backup.KeyHistoryService;
 import dev.quorate.app.backup.Repositories;
+import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.app.cluster.OperationService;
 import dev.quorate.app.kube.KubeDeletionService;
 import dev.quorate.app.restore.RestoreService;
@@ -39,8 +41,8 @@ public final class ActivityService {
     private final InstantSource clock;
     private final Function<BackupScope, RestoreService> restores;
     private final Function<BackupScope, BackupService> backups;
-    private final Function<BackupScope, KeyHistoryService> histories;
-    private final Function<BackupScope, KubeDeletionService> deletions;
+    private final Function<TrustedHistory, KeyHistoryService> histories;
+    private final Function<TrustedHistory, KubeDeletionService> deletions;
     private final AgeIdentities identities;
     private final Map<String, KeyAnalyzer> analyzers = new ConcurrentHashMap<>();
     private final Semaphore downloads = new Semaphore(1);
@@ -56,8 +58,8 @@ public final class ActivityService {
             InstantSource clock,
             Function<BackupScope, RestoreService> restores,
             Function<BackupScope, BackupService> backups,
-            Function<BackupScope, KeyHistoryService> histories,
-            Function<BackupScope, KubeDeletionService> deletions,
+            Function<TrustedHistory, KeyHistoryService> histories,
+            Function<TrustedHistory, KubeDeletionService> deletions,
             AgeIdentities identities) {
         this.restores = restores;
         this.backups = backups;
@@ -192,7 +194,13 @@ public final class ActivityService {
     }
 
     private RestoreAdvisor advisor(BackupScope.Writable scope) throws IOException {
+        var history = TrustedHistory.open(scope, scope.owner().clock(), ProgressListener.NONE);
         return new RestoreAdvisor(
-                scope, restores.apply(scope), histories.apply(scope), deletions.apply(scope));
+                scope.owner(),
+                scope.identities(),
+                history,
+                restores.apply(scope),
+                histories.apply(history),
+                deletions.apply(history));
     }
 }

@@ -11,14 +11,15 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.activity.MinuteFile.Minute;
 import dev.quorate.app.activity.RestoreAdvice.Command;
-import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.DeletionBurst;
 import dev.quorate.app.backup.KeyHistoryService;
+import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.app.kube.KubeDeletionService;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.restore.UnreachableTarget;
 import dev.quorate.app.status.model.DaemonRecipients;
+import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.MassDeletionDetector;
@@ -52,7 +53,8 @@ final class RestoreAdvisor {
     private final RestoreService service;
     private final KeyHistoryService history;
     private final KubeDeletionService kubeDeletions;
-    private final BackupScope.Writable scope;
+    private final TrustedHistory stored;
+    private final boolean hasIdentity;
     private final Cluster cluster;
     private final boolean encrypted;
     private final NeededKey key;
@@ -62,19 +64,22 @@ final class RestoreAdvisor {
     private Optional<KubeDeletionService.Incidents> kubernetes = Optional.empty();
 
     RestoreAdvisor(
-            BackupScope.Writable scope,
+            Cluster cluster,
+            AgeIdentities identities,
+            TrustedHistory stored,
             RestoreService service,
             KeyHistoryService history,
             KubeDeletionService kubeDeletions)
             throws IOException {
         this.service = service;
-        this.scope = scope;
+        this.stored = stored;
+        this.hasIdentity = identities.any();
         this.history = history;
         this.kubeDeletions = kubeDeletions;
-        this.cluster = scope.owner();
+        this.cluster = cluster;
         this.encrypted = !cluster.recipients().isEmpty();
         this.key =
-                DaemonRecipients.of(scope.identities())
+                DaemonRecipients.of(identities)
                         .adviceFor(
                                 cluster.recipients(),
                                 cluster.state().hasRecoveryKit(),
@@ -87,7 +92,7 @@ final class RestoreAdvisor {
         } catch (OperatorException failed) {
             return withoutIdentity(
                     failed,
-                    Subcommand.RESTORE_PLAN.on(scope.name()).with("--to-time", Text.time(time)));
+                    Subcommand.RESTORE_PLAN.on(cluster.name()).with("--to-time", Text.time(time)));
         }
     }
 
@@ -124,7 +129,7 @@ final class RestoreAdvisor {
         long at = spike.number();
         var around = file.read(at - SPIKE_MINUTES_MAX, at + SPIKE_MINUTES_MAX);
         var first = edge(around.reversed(), spike);
-        if (encrypted && !scope.identities().any()) {
+        if (encrypted && !hasIdentity) {
             notes.add(
                     "The archive is encrypted and the daemon has no identity, so the deleted keys"
                             + " cannot be shown. The plan is for a revision shortly before the"
@@ -161,7 +166,7 @@ final class RestoreAdvisor {
                     command(
                             "Find the deleted keys and the command that restores them",
                             Subcommand.BACKUP_LOG
-                                    .on(scope.name())
+                                    .on(cluster.name())
                                     .with("--deleted", "", "--from-revision", revision + 1)));
         }
         long target = Math.max(1, revision);
@@ -171,7 +176,7 @@ final class RestoreAdvisor {
             return withoutIdentity(
                     failed,
                     Subcommand.RESTORE_PLAN
-                            .on(scope.name())
+                            .on(cluster.name())
                             .with("--to-revision", "%s@%d".formatted(spike.lineage(), target)));
         }
     }
@@ -228,7 +233,7 @@ final class RestoreAdvisor {
             commands.add(
                     command(
                             "List the deleted Kubernetes objects, without routine deletions",
-                            Subcommand.KUBE_DELETED.on(scope.name())));
+                            Subcommand.KUBE_DELETED.on(cluster.name())));
         }
         return incidents.stream()
                 .mapToLong(KubeDeletionService.Incident::revisionBefore)
@@ -323,7 +328,7 @@ final class RestoreAdvisor {
     }
 
     private RestoreAdvice plan(RestoreTarget target) throws IOException, InterruptedException {
-        return switch (service.outline(target)) {
+        return switch (service.outline(stored, target)) {
             case UnreachableTarget unreachable -> {
                 var nearest = unreachable.nearest();
                 boolean ambiguous = unreachable.reason() == ErrorCode.TIME_AMBIGUOUS;
@@ -357,7 +362,7 @@ final class RestoreAdvisor {
                             command(
                                     text,
                                     Subcommand.RESTORE_RUN
-                                            .on(scope.name())
+                                            .on(cluster.name())
                                             .withAll(option)
                                             .with("--as", service.freeName(), "--local", members)));
                 }
@@ -388,7 +393,7 @@ final class RestoreAdvisor {
         commands.add(
                 command(
                         "Plan a restore of the " + target,
-                        Subcommand.RESTORE_PLAN.on(scope.name()).withAll(option)));
+                        Subcommand.RESTORE_PLAN.on(cluster.name()).withAll(option)));
     }
 
     private static List<String> revision(RestorePreview.Point point) {

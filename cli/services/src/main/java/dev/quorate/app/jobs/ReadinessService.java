@@ -11,6 +11,7 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.backup.StoreChoice;
+import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.recovery.InPlaceService;
 import dev.quorate.app.recovery.Installation;
@@ -187,13 +188,15 @@ public final class ReadinessService {
         try (BackupScope scope =
                 repositories.openForReading(cluster.name(), StoreChoice.CONFIGURED)) {
             RestoreService service = restores.apply(scope);
-            RestoreService.Outcome outcome = service.outline(new RestoreTarget.Newest());
+            var history = TrustedHistory.open(scope, cluster.clock(), ProgressListener.NONE);
+            RestoreService.Outcome outcome = service.outline(history, new RestoreTarget.Newest());
             // The prerequisites do not depend on which history the operator chooses.
             if (outcome instanceof UnreachableTarget refused
                     && refused.reason() == ErrorCode.HISTORY_REPLACED) {
                 RestorePreview.Point earlier = refused.nearest().before().orElseThrow();
                 outcome =
                         service.outline(
+                                history,
                                 new RestoreTarget.Revision(
                                         earlier.revision(), Optional.of(earlier.lineage())));
             }

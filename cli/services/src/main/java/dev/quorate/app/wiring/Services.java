@@ -29,6 +29,7 @@ import dev.quorate.app.backup.NodeFileSource;
 import dev.quorate.app.backup.PruneService;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.backup.StoreAccess;
+import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.app.backup.VerifyService;
 import dev.quorate.app.certs.CaRotationService;
 import dev.quorate.app.certs.CertificateService;
@@ -331,12 +332,17 @@ public final class Services {
         return new CopyService(scope, clock());
     }
 
-    public KeyHistoryService keyHistory(BackupScope scope) {
-        return new KeyHistoryService(scope);
+    public TrustedHistory openHistory(BackupScope scope, ProgressListener progress)
+            throws IOException {
+        return TrustedHistory.open(scope, clock(), progress);
     }
 
-    public KubeDeletionService kubeDeletions(BackupScope scope) {
-        return new KubeDeletionService(scope, keyHistory(scope));
+    public KeyHistoryService keyHistory(TrustedHistory history) {
+        return new KeyHistoryService(history);
+    }
+
+    public KubeDeletionService kubeDeletions(TrustedHistory history) {
+        return new KubeDeletionService(history, keyHistory(history));
     }
 
     /// @param sourceOptions the options that select the backups, for suggested commands
@@ -494,12 +500,13 @@ public final class Services {
         return new KitReader(clusters);
     }
 
-    public KeyRestoreService keyRestores(BackupScope scope) {
-        return new KeyRestoreService(clusters, clock(), scope);
+    public KeyRestoreService keyRestores(TrustedHistory history) {
+        return new KeyRestoreService(clusters, history);
     }
 
-    public KubeRestoreService kubeRestores(BackupScope scope, ObjectDecoder decoder) {
-        return new KubeRestoreService(clock(), scope, keyRestores(scope), decoder);
+    public KubeRestoreService kubeRestores(
+            TrustedHistory history, Optional<Cluster> cluster, ObjectDecoder decoder) {
+        return new KubeRestoreService(cluster, history, keyRestores(history), decoder);
     }
 
     public LiveStatus liveStatus(LiveStatus.Probes probes) {

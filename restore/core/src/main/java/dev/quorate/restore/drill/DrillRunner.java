@@ -23,6 +23,7 @@ import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortChooser;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.restore.ClusterStarter;
 import dev.quorate.restore.DiskSpaceCheck;
 import dev.quorate.restore.PhaseClock;
 import dev.quorate.restore.PhaseClock.Part;
@@ -36,6 +37,7 @@ import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.restore.rebuild.StagedInputs;
 import dev.quorate.restore.verify.KeyVerifier;
 import dev.quorate.restore.verify.RestoreVerification;
+import dev.quorate.restore.verify.RestoreVerifier;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -48,7 +50,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /// Runs a restore drill with the steps of a real restore, which are those of [SnapshotRebuilder]
-/// and [Restorer#install]. It then compares every key, decodes Kubernetes objects, and removes the
+/// and [ClusterStarter]. It then compares every key, decodes Kubernetes objects, and removes the
 /// scratch cluster. If a drill is interrupted, the next drill of the same cluster cleans up.
 public final class DrillRunner {
     private static final Duration READ_DEADLINE = Duration.ofSeconds(60);
@@ -186,17 +188,17 @@ public final class DrillRunner {
                                 store.rebuilt().file(),
                                 /* unprivileged= */ true,
                                 Input.DISPOSABLE);
-                var start =
-                        new Restorer.Start(
+                var starter =
+                        new ClusterStarter(
                                 settings.binaries(),
                                 tool,
+                                RestoreVerifier::new,
                                 command,
                                 settings.user(),
                                 settings.timeout(),
-                                listeners.steps());
+                                settings.clock());
                 RestoreVerification verification =
-                        new Restorer(source, plan, settings.clock())
-                                .install(cluster, lock, store, start, time);
+                        starter.start(cluster, lock, store, listeners.steps(), time);
                 hashKv = verification.hashKv();
                 compare(cluster, inputs, verification);
             }

@@ -1,6 +1,7 @@
 package dev.quorate.restore.plan;
 
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.history.LiveRevision;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.restore.plan.RestorableCatalog.LineageEnd;
 import dev.quorate.restore.plan.RestorePoint.DataLoss;

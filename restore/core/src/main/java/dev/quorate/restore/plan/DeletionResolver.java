@@ -5,6 +5,7 @@ import dev.quorate.Failure;
 import dev.quorate.KeyText;
 import dev.quorate.Text;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.history.LiveRevision;
 import dev.quorate.backup.log.RecoveryWindow.Range;
 import dev.quorate.restore.plan.DeleteSearch.Deletion;
 import dev.quorate.restore.plan.DeleteSearch.Undetermined;

@@ -9,6 +9,7 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.HistoryFindings;
+import dev.quorate.backup.history.LiveRevision;
 import dev.quorate.backup.log.LogCatalog.Unusable;
 import dev.quorate.backup.log.RecoveryWindow.Range;
 import dev.quorate.restore.plan.Resolution.Chosen;

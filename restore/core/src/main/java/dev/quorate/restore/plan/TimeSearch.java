@@ -4,6 +4,7 @@ import dev.quorate.Text;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
+import dev.quorate.backup.history.LiveRevision;
 import dev.quorate.backup.inspect.KeyEvent;
 
 import java.io.IOException;

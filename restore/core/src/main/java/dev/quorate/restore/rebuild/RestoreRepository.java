@@ -12,17 +12,15 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.manager.host.local.ScratchDirectory;
-import dev.quorate.restore.plan.LiveRevision;
 import dev.quorate.restore.plan.LogSearch;
 import dev.quorate.restore.plan.Resolution;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestoreChain;
-import dev.quorate.restore.plan.RestorePointResolver;
+import dev.quorate.restore.plan.SnapshotHistorySearch;
 import dev.quorate.restore.plan.SnapshotHistorySearch.Generation;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -59,23 +57,14 @@ public record RestoreRepository(
         this(backups, log, catalog, Optional.empty());
     }
 
-    /// Returns a resolver that searches the segments and the snapshots of this repository.
-    ///
     /// @param scratch is called only for a download, so that other queries create nothing
-    public RestorePointResolver resolver(
-            RestorableCatalog history,
-            Scratch scratch,
-            Optional<LiveRevision> live,
-            InstantSource clock) {
-        var segments =
-                new LogSearch(
-                        (lineage, after) -> log.read(catalog, lineage, after, scratch.create()));
-        return new RestorePointResolver(
-                history,
-                segments,
-                (snapshot, key) -> generations(snapshot, key, scratch.create()),
-                live,
-                clock);
+    public LogSearch logSearch(Scratch scratch) {
+        return new LogSearch(
+                (lineage, after) -> log.read(catalog, lineage, after, scratch.create()));
+    }
+
+    public SnapshotHistorySearch snapshotSearch(Scratch scratch) {
+        return (snapshot, key) -> generations(snapshot, key, scratch.create());
     }
 
     private List<Generation> generations(Manifest snapshot, byte[] key, ScratchDirectory scratch)

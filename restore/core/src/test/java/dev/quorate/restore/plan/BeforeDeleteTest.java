@@ -6,6 +6,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
+import dev.quorate.backup.history.LiveRevision;
 import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.restore.plan.Resolution.Unreachable;
 import dev.quorate.restore.plan.SnapshotHistorySearch.Generation;

@@ -3,6 +3,7 @@ package dev.quorate.restore.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.backup.history.LiveRevision;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

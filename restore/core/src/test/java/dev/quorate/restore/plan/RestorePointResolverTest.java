@@ -19,6 +19,7 @@ import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.format.WriterId;
+import dev.quorate.backup.history.LiveRevision;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Unusable;

@@ -9,6 +9,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.backup.catalog.AuthChange;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.history.LiveRevision;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

@@ -10,6 +10,7 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
+import dev.quorate.backup.history.LiveRevision;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.repository.FaultyObjectStore;

@@ -35,7 +35,12 @@ record RestoreInputs(
     }
 
     RestorePointResolver resolver() {
-        return archive().resolver(catalog, () -> scratch, Optional.empty(), InstantSource.system());
+        return new RestorePointResolver(
+                catalog,
+                archive().logSearch(() -> scratch),
+                archive().snapshotSearch(() -> scratch),
+                Optional.empty(),
+                InstantSource.system());
     }
 
     RestoreRepository archive() {

@@ -7,9 +7,9 @@ import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.host.ClusterBinaries;
-import dev.quorate.app.restore.RestoreFacts;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.restore.RestoreService.Plan;
+import dev.quorate.app.restore.TargetResolver;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.DrillRecords;
 import dev.quorate.backup.catalog.Manifest;
@@ -68,7 +68,7 @@ public final class DrillService {
     public Plan plan(RestoreTarget target, ProgressListener progress)
             throws IOException, InterruptedException {
         Plan plan = restores.planDrill(target, progress);
-        RestoreFacts.report(plan.point(), progress);
+        TargetResolver.report(plan.point(), progress);
         plan.point().users().loss().ifPresent(progress::warning);
         return plan.with(plan.restore().forVersion(version(plan.restore().version())));
     }

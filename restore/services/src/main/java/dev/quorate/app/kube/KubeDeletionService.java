@@ -6,9 +6,9 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.HistoryEntry;
 import dev.quorate.app.backup.KeyHistoryService;
+import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.TimelinePart;
@@ -27,12 +27,12 @@ import java.util.stream.Collectors;
 
 /// Finds deletions of Kubernetes objects in the key history.
 public final class KubeDeletionService {
-    private final BackupScope scope;
-    private final KeyHistoryService history;
+    private final TrustedHistory history;
+    private final KeyHistoryService keys;
 
-    public KubeDeletionService(BackupScope scope, KeyHistoryService history) {
-        this.scope = scope;
+    public KubeDeletionService(TrustedHistory history, KeyHistoryService keys) {
         this.history = history;
+        this.keys = keys;
     }
 
     /// Related deletions, and the command that undoes them.
@@ -71,9 +71,9 @@ public final class KubeDeletionService {
             ProgressListener progress)
             throws IOException, InterruptedException {
         var detector = new IncidentDetector(decoder);
-        var newest = history.read(query.withValues(), detector, progress);
+        var newest = keys.read(query.withValues(), detector, progress);
         var toEnd = query.until().equals(Instant.MAX) && query.lastRevision() == Long.MAX_VALUE;
-        boolean severalLineages = !detector.incidents().isEmpty() && scope.hasSeveralLineages();
+        boolean severalLineages = history.all().backups().hasSeveralLineages();
         var later = new HashSet<ObjectSelection>();
         var items = new ArrayList<Incident>();
         for (var incident : detector.incidents().reversed()) {
@@ -87,7 +87,7 @@ public final class KubeDeletionService {
                             && toEnd
                             && !incident.objectsFirst();
             Remedy restore =
-                    Subcommand.KUBE_RESTORE.on(scope.name()).withAll(selection.arguments());
+                    Subcommand.KUBE_RESTORE.on(history.name()).withAll(selection.arguments());
             if (!latest) {
                 restore =
                         restore.with(

@@ -4,8 +4,8 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.KeyHistoryService;
+import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.app.kube.ObjectReport.Difference;
 import dev.quorate.app.kube.ObjectReport.Listed;
 import dev.quorate.app.kube.ObjectReport.Version;
@@ -59,7 +59,7 @@ public final class ObjectService {
     private final ObjectPresenter presenter;
     private final ObjectFilter filter;
     private final List<String> sourceOptions;
-    private final Function<BackupScope, KeyHistoryService> histories;
+    private final Function<TrustedHistory, KeyHistoryService> histories;
 
     /// @param sourceOptions the options that select the backups, for suggested commands
     public ObjectService(
@@ -67,7 +67,7 @@ public final class ObjectService {
             ObjectPresenter presenter,
             ObjectFilter filter,
             List<String> sourceOptions,
-            Function<BackupScope, KeyHistoryService> histories) {
+            Function<TrustedHistory, KeyHistoryService> histories) {
         this.decoder = decoder;
         this.presenter = presenter;
         this.filter = filter;
@@ -153,10 +153,10 @@ public final class ObjectService {
 
     /// Lists the writes of the one matching object, each compared with the previous version.
     public ObjectReport<Version> history(
-            BackupScope scope, HistoryQuery query, ProgressListener progress)
+            TrustedHistory stored, HistoryQuery query, ProgressListener progress)
             throws IOException, InterruptedException {
         var history = new History();
-        KeyHistoryService keys = histories.apply(scope);
+        KeyHistoryService keys = histories.apply(stored);
         keys.reportEnd(query, keys.read(query.withValues(), history, progress), progress);
         return history.report();
     }
@@ -165,9 +165,9 @@ public final class ObjectService {
     ///
     /// @param staged a temporary repository whose only backup is the file
     public ObjectReport<Version> historyOfFile(
-            BackupScope staged, HistoryQuery query, ProgressListener progress)
+            TrustedHistory staged, HistoryQuery query, ProgressListener progress)
             throws IOException, InterruptedException {
-        var file = staged.catalog().backups().getFirst().manifest();
+        var file = staged.all().backups().backups().getFirst().manifest();
         if (file.compactRevision() > 0) {
             progress.note(
                     "The file was compacted at revision %d, so earlier versions are missing."
@@ -190,11 +190,11 @@ public final class ObjectService {
                                         List.of())));
         var history = new History();
         try (var transfer = progress.transfer()) {
-            var log = staged.log();
+
             new KeyHistory(
                             staged.repository(),
-                            log,
-                            log.catalog(),
+                            staged.log(),
+                            staged.all().log(),
                             timeline,
                             staged.scratch(),
                             transfer)

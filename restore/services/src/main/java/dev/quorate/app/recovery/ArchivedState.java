@@ -1,8 +1,8 @@
 package dev.quorate.app.recovery;
 
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.ArchiveWait;
 import dev.quorate.app.backup.BackupScope;
-import dev.quorate.app.restore.ArchiveWait;
 import dev.quorate.backup.capture.SourceSelector;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Lineages;

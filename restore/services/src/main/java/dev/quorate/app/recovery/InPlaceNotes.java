@@ -23,7 +23,7 @@ record InPlaceNotes(InPlaceCluster cluster) {
         String other = cluster.options().fromCluster().get();
         String name = cluster.handle().name();
         var notes = new ArrayList<String>();
-        if (source.sources().clusterResponds()) {
+        if (source.resolver().clusterResponds()) {
             notes.add(
                     "Cluster %s is still running. Stop it before clients use %s, or two of them can hold the same lock."
                             .formatted(other, name));

@@ -348,7 +348,7 @@ public final class InPlacePlanner implements Closeable {
     private Optional<Discards> discards(Request request, SelectedData data)
             throws IOException, InterruptedException {
         boolean afterLoss =
-                data.named().isPresent() && data.source().sources().isBeforeLoss(data.point());
+                data.named().isPresent() && data.source().resolver().isBeforeLoss(data.point());
         if (cluster().options().fromCluster().isPresent() || afterLoss) {
             return Optional.of(
                     Discards.everything(cluster().handle(), observer.view(), repositories));

@@ -44,9 +44,9 @@ import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.JournalEntry;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.restore.ClusterStarter;
 import dev.quorate.restore.PhaseClock;
 import dev.quorate.restore.PhaseClock.Part;
-import dev.quorate.restore.Restorer;
 import dev.quorate.restore.ScratchSnapshot;
 import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.install.RestoreTool;
@@ -388,7 +388,7 @@ public final class InPlaceRun {
             return;
         }
         Backup base = work.restore().point().chain().base();
-        Restorer.keepAccess(managed, base.manifest(), handle.clock());
+        ClusterStarter.keepAccess(managed, base.manifest(), handle.clock());
         lock.check();
         registry.change(handle, spec.withVersion(work.version()), confirmation);
     }

@@ -8,8 +8,9 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
-import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.Repositories;
+import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.app.cluster.DataComparison;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.recovery.RecoverySource.Point;
@@ -392,8 +393,10 @@ record RecoverySourceSelector(
     private Stored readStore(Survivors survivors) throws IOException, InterruptedException {
         try (var scope = cluster.options().openBackups(repositories, cluster.handle().name());
                 var _ = cluster.progress().task("Reading the backup store")) {
-            StoredHistory all = scope.allBranches();
-            RecoverySource source = backups(scope, all, survivors);
+            var stored =
+                    TrustedHistory.open(scope, cluster.handle().clock(), ProgressListener.NONE);
+            StoredHistory all = stored.all();
+            RecoverySource source = backups(stored, scope.address().toString(), survivors);
             Optional<Long> lostHistory =
                     source.point()
                             .filter(point -> all.backups().isLost(point.lineage()))
@@ -411,12 +414,11 @@ record RecoverySourceSelector(
     /// when its owner rebuilds it, so one incarnation can have the lineages of several clusters.
     ///
     /// @param survivors show the lineage of the members' data, if any was readable
-    private RecoverySource backups(BackupScope scope, StoredHistory all, Survivors survivors)
+    private RecoverySource backups(TrustedHistory stored, String location, Survivors survivors)
             throws IOException, InterruptedException {
 
-        var location = scope.address().toString();
-        var catalog = all.backups();
-        var history = scope.select(all).history();
+        var catalog = stored.all().backups();
+        var history = stored.select().history();
         var written =
                 survivors
                         .lineage(state.incarnation())

@@ -12,7 +12,7 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.ResultJson;
-import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ResourceKey;
@@ -39,22 +39,22 @@ import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /// Reads keys as of a point in time, and exports them or writes them into a running cluster.
 public final class KeyRestoreService {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
     private final Clusters clusters;
-    private final InstantSource clock;
-    private final BackupScope scope;
 
-    public KeyRestoreService(Clusters clusters, InstantSource clock, BackupScope scope) {
+    private final TrustedHistory history;
+
+    public KeyRestoreService(Clusters clusters, TrustedHistory history) {
         this.clusters = clusters;
-        this.clock = clock;
-        this.scope = scope;
+
+        this.history = history;
     }
 
     /// The selected keys. Closing removes the downloaded files.
@@ -158,7 +158,7 @@ public final class KeyRestoreService {
         return ErrorCode.NO_SUCH_KEY.error(
                 "%s at revision %d".formatted(problem, point.revision()),
                 Subcommand.BACKUP_LOG
-                        .on(scope.name())
+                        .on(history.name())
                         .withAll(keys.option())
                         .comment("lists the changes at other revisions"));
     }
@@ -167,14 +167,14 @@ public final class KeyRestoreService {
     Selection select(
             RestoreTarget target, KeyScope keys, ObjectDecoder decoder, ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources = RestoreFacts.of(scope, target, clock, progress);
-        try (var _ = scope.repository().reader().reuse().open();
+        var resolver = new TargetResolver(history, target, Optional.empty(), progress);
+        try (var _ = history.repository().reader().reuse().open();
                 var transfer = progress.transfer()) {
-            var point = sources.pointForKeys(target, decoder, progress);
+            var point = resolver.pointForKeys(decoder, progress);
             var inputs =
-                    sources.source(target)
+                    resolver.repository()
                             .forKeys()
-                            .fetch(point.chain(), sources.scratch(), transfer);
+                            .fetch(point.chain(), history.scratch(), transfer);
             try {
                 var _ = RebuiltSnapshot.compare(inputs);
                 return new Selection(point, BackupKeys.load(inputs.rebuild(), keys), inputs);
@@ -234,13 +234,13 @@ public final class KeyRestoreService {
         }
         var journal =
                 new KeyRestoreJournal(
-                        scope.name(),
+                        history.name(),
                         keys.scope(),
                         point.revision(),
                         point.lineage(),
                         policy,
                         arguments,
-                        clock);
+                        history.clock());
         return connect(
                 cluster,
                 keys,
@@ -256,12 +256,12 @@ public final class KeyRestoreService {
     /// Returns the loss of encryption for another cluster's keys, if there is one.
     private List<SpecDiff.Change> exposure(RestorePoint point, Cluster target) throws IOException {
         boolean ownBackups =
-                target.name().equals(scope.name())
-                        && target.pki().signer().verifyingKey().equals(scope.requireTrust());
+                target.name().equals(history.name())
+                        && target.pki().signer().verifyingKey().equals(history.requireTrust());
         if (ownBackups) {
             return List.of();
         }
-        return new SourceEncryption(point.chain().base().manifest(), scope.spec())
+        return new SourceEncryption(point.chain().base().manifest(), history.cluster().spec())
                 .exposureTo(target.recipients());
     }
 
@@ -314,11 +314,11 @@ public final class KeyRestoreService {
                                                 : ObjectSelection.ofNamespace(object.namespace()))
                                 .map(objects ->
                                         Subcommand.KUBE_RESTORE
-                                                .on(scope.name())
+                                                .on(history.name())
                                                 .withAll(objects.arguments()))
                                 // The kube commands do not know this key, so only the whole cluster
                                 // is safe.
-                                .orElse(Subcommand.RESTORE_PLAN.on(scope.name()));
+                                .orElse(Subcommand.RESTORE_PLAN.on(history.name()));
                 throw ErrorCode.NOT_APPLICABLE.error(
                         "cannot write %s: it is a Kubernetes object, and writing its key bypasses the API server"
                                 .formatted(KeyText.of(key.key())),

@@ -10,11 +10,12 @@ import dev.quorate.Text;
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.UnlockedOperation;
-import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
+import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.state.JournalEntry.Type;
 import dev.quorate.restore.kubernetes.KubeClient;
 import dev.quorate.restore.kubernetes.Kubeconfig;
@@ -27,24 +28,25 @@ import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
 
 import java.io.IOException;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
 /// Re-creates deleted Kubernetes objects from the backups, through an API server.
 public final class KubeRestoreService {
-    private final InstantSource clock;
-    private final BackupScope scope;
+    private final Optional<Cluster> cluster;
+    private final TrustedHistory history;
     private final KeyRestoreService keyRestores;
     private final ObjectDecoder decoder;
 
+    /// @param cluster the cluster that was backed up, if it is in the state directory, for the
+    ///   record of the restore
     public KubeRestoreService(
-            InstantSource clock,
-            BackupScope scope,
+            Optional<Cluster> cluster,
+            TrustedHistory history,
             KeyRestoreService keyRestores,
             ObjectDecoder decoder) {
-        this.clock = clock;
-        this.scope = scope;
+        this.cluster = cluster;
+        this.history = history;
         this.keyRestores = keyRestores;
         this.decoder = decoder;
     }
@@ -127,7 +129,7 @@ public final class KubeRestoreService {
     private Plan planFor(ObjectSelection selection, TargetSearch target, Kubeconfig config)
             throws IOException, InterruptedException {
         var api = new KubeClient(config);
-        try (var _ = scope.repository().reader().reuse().open()) {
+        try (var _ = history.repository().reader().reuse().open()) {
             var liveUid = api.clusterUid();
             ObjectRestorer.requireNotTerminating(api, selection);
 
@@ -176,7 +178,7 @@ public final class KubeRestoreService {
     /// @param options the options needed to repeat the command
     public Result apply(Plan plan, List<String> options, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
-        if (!scope.clusterExists() || !scope.cluster().orElseThrow().state().writable()) {
+        if (!history.cluster().exists() || !cluster.orElseThrow().state().writable()) {
             return create(plan, progress);
         }
         var operation = operation(plan, options);
@@ -188,20 +190,20 @@ public final class KubeRestoreService {
                             Type.INTENT,
                             "create " + Text.count(plan.result().count(Action.CREATE), "object"),
                             "at " + plan.config().server(),
-                            clock.instant());
+                            history.clock().instant());
                     var result = create(plan, progress);
                     journal.unplanned(
                             Type.DONE,
                             "create " + Text.count(result.count(Action.CREATED), "object"),
                             result.others(),
-                            clock.instant());
+                            history.clock().instant());
                     return result;
                 });
     }
 
     /// Closes the history entries of killed runs of the same restore.
     public void closeKilled(Plan plan, List<String> options) throws IOException {
-        if (scope.clusterExists()) {
+        if (history.cluster().exists()) {
             operation(plan, options).closeKilled();
         }
     }
@@ -210,15 +212,15 @@ public final class KubeRestoreService {
         String target =
                 "kube restore -c %s%s --to-revision %s@%d"
                         .formatted(
-                                scope.name(),
+                                history.name(),
                                 ShellText.arguments(plan.selection().arguments()),
                                 plan.point().lineage(),
                                 plan.point().revision());
         return new UnlockedOperation(
-                scope.cluster().orElseThrow(),
+                cluster.orElseThrow(),
                 target,
                 target + ShellText.arguments(options),
-                clock);
+                history.clock());
     }
 
     private Result create(Plan plan, ProgressListener progress)
@@ -239,8 +241,8 @@ public final class KubeRestoreService {
         Optional<KeyEvent> deletion;
         try (var transfer = progress.transfer()) {
             deletion =
-                    new ObjectDeletionSearch(scope.history(transfer), decoder)
-                            .lastDeletion(selection, clock.instant());
+                    new ObjectDeletionSearch(history.keys(transfer), decoder)
+                            .lastDeletion(selection, history.clock().instant());
         }
         if (deletion.isPresent()) {
             return before(deletion.get(), selection, api, progress);
@@ -289,7 +291,7 @@ public final class KubeRestoreService {
     }
 
     private OperatorException notFound(ErrorCode code, String problem) {
-        Remedy list = Subcommand.KUBE_DELETED.on(scope.name());
+        Remedy list = Subcommand.KUBE_DELETED.on(history.name());
         if (!decoder.prefix().isEmpty()) {
             list = list.with("--etcd-prefix", decoder.prefix());
         }

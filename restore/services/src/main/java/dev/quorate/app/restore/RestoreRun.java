@@ -26,11 +26,23 @@ import java.time.Duration;
 import java.time.InstantSource;
 
 /// Runs the plan of a restore into a new cluster or a snapshot file.
-public record RestoreRun(
-        Clusters clusters,
-        EtcdInstaller installer,
-        LocalHostAllocator localHosts,
-        InstantSource clock) {
+public final class RestoreRun {
+    private final Clusters clusters;
+    private final EtcdInstaller installer;
+    private final LocalHostAllocator localHosts;
+    private final InstantSource clock;
+
+    public RestoreRun(
+            Clusters clusters,
+            EtcdInstaller installer,
+            LocalHostAllocator localHosts,
+            InstantSource clock) {
+        this.clusters = clusters;
+        this.installer = installer;
+        this.localHosts = localHosts;
+        this.clock = clock;
+    }
+
     /// Runs the restore.
     ///
     /// @param command the command line, for the journal and the lock
@@ -129,7 +141,7 @@ public record RestoreRun(
                             .writeTo(
                                     partial,
                                     Trailer.APPENDED,
-                                    planned.sources().scratch(),
+                                    planned.scratch(),
                                     staging,
                                     transfer);
             Files.move(partial, file);

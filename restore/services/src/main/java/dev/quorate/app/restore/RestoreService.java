@@ -8,6 +8,7 @@ import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.app.cluster.LocalHostAllocator;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.app.host.ServerCheck;
@@ -21,6 +22,7 @@ import dev.quorate.certs.ClusterCas;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.apply.MemberCertificates;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
@@ -29,7 +31,6 @@ import dev.quorate.restore.PhaseClock;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.SnapshotRebuilder;
-import dev.quorate.restore.plan.Resolution;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
@@ -100,7 +101,7 @@ public final class RestoreService {
     /// @param resumed whether an interrupted restore has already run steps with this spec
     public record Plan(
             RestoreRequest request,
-            RestoreFacts sources,
+            TargetResolver resolver,
             RestoreEstimator estimator,
             RestorePlan restore,
             Optional<ClusterSpec> source,
@@ -126,7 +127,11 @@ public final class RestoreService {
         }
 
         public RestoreRepository repository() {
-            return sources.source(point().target());
+            return resolver.repository();
+        }
+
+        ScratchDirectory scratch() throws IOException {
+            return resolver.history().scratch();
         }
 
         public RestorePreview.Lost lost() {
@@ -140,7 +145,7 @@ public final class RestoreService {
         public Plan plannedIn(Duration time) {
             return new Plan(
                     request,
-                    sources,
+                    resolver,
                     estimator,
                     restore,
                     source,
@@ -155,7 +160,7 @@ public final class RestoreService {
         public Plan with(RestorePlan other) {
             return new Plan(
                     request,
-                    sources,
+                    resolver,
                     estimator,
                     other,
                     source,
@@ -167,10 +172,49 @@ public final class RestoreService {
                     resumed);
         }
 
-        Plan inspected(Optional<RestoreContents> found, Optional<InspectionSkipped> skipped) {
+        Plan forCluster(ManagedSpec cluster, boolean begun) {
             return new Plan(
-                    request, sources, estimator, restore, source, spec, running, planning, found,
-                    skipped, resumed);
+                    request,
+                    resolver,
+                    estimator,
+                    restore.forVersion(cluster.version()),
+                    source,
+                    Optional.of(cluster),
+                    running,
+                    planning,
+                    contents,
+                    inspectionSkipped,
+                    begun);
+        }
+
+        Plan inspected(RestoreContents found) {
+            return new Plan(
+                    request,
+                    resolver,
+                    estimator,
+                    restore,
+                    source,
+                    spec,
+                    running,
+                    planning,
+                    Optional.of(found),
+                    inspectionSkipped,
+                    resumed);
+        }
+
+        Plan notInspected(InspectionSkipped why) {
+            return new Plan(
+                    request,
+                    resolver,
+                    estimator,
+                    restore,
+                    source,
+                    spec,
+                    running,
+                    planning,
+                    contents,
+                    Optional.of(why),
+                    resumed);
         }
 
         /// Returns the weakening if this data is encrypted, and its new cluster's backups are not.
@@ -187,7 +231,7 @@ public final class RestoreService {
             if (used.base().equals(point().chain().base())) {
                 return point().users();
             }
-            return sources.resolver().withChain(point(), used).users();
+            return resolver.points().withChain(point(), used).users();
         }
 
         PhaseTimes times(PhaseClock run) {
@@ -195,77 +239,37 @@ public final class RestoreService {
         }
     }
 
-    /// Resolves the target of a request. Every preview, restore and drill begins with this plan,
-    /// which has no specs yet.
-    private Outcome resolve(
-            RestoreRequest request, Optional<Unfinished> unfinished, ProgressListener progress)
+    private RestorePlanner planner(RestoreRequest request, ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources =
-                request.destination() instanceof RestoreRequest.InPlace inPlace
-                                && inPlace.name().equals(scope.name())
-                        ? RestoreFacts.of(scope, request.target(), inPlace.view(), clock, progress)
-                        : RestoreFacts.of(scope, request.target(), clock, progress);
-        var planner = new RestorePlanner(request, sources);
-        Optional<RestorePlan> restore = Optional.empty();
-        if (unfinished.isPresent()) {
-            restore = planner.resume(scope.name(), unfinished.get());
-        }
-        if (restore.isEmpty()) {
-            Resolution resolution = sources.resolve(request.target());
-            if (resolution instanceof Resolution.Unreachable unreachable) {
-                return UnreachableTarget.of(request.target(), unreachable);
-            }
-            restore = Optional.of(planner.plan(resolution.orThrow()));
-        }
-        var estimator =
-                new RestoreEstimator(scope.managerState().root(), scope.address().toString());
-        return new Plan(
-                request,
-                sources,
-                estimator,
-                restore.get(),
-                Optional.empty(),
-                Optional.empty(),
-                Agreement.NOT_COMPARABLE,
-                Duration.ZERO,
-                Optional.empty(),
-                Optional.empty(),
-                false);
+        return RestorePlanner.of(
+                scope, TrustedHistory.open(scope, clock, progress), request, progress);
     }
 
-    /// Adds the specs to a resolved plan.
-    ///
-    /// @param compare whether to compare with the running cluster, which may download its snapshot
-    private Plan complete(
-            Plan resolved, Optional<ManagedSpec> spec, boolean resumed, boolean compare)
-            throws IOException, InterruptedException {
-        RestorePlan restore =
-                resolved.restore()
-                        .forVersion(
-                                spec.map(ManagedSpec::version)
-                                        .orElse(resolved.restore().version()));
-        Agreement running =
-                compare
-                        ? resolved.sources().compareWithCluster(resolved.point())
-                        : Agreement.NOT_COMPARABLE;
+    /// Adds the source's spec to a plan, and compares it with the running cluster.
+    private Plan complete(Plan plan) throws IOException, InterruptedException {
+        return complete(plan, plan.resolver().compareWithCluster(plan.point()))
+                .plannedIn(commandTime.elapsed());
+    }
+
+    private Plan complete(Plan plan, Agreement running) throws IOException {
         return new Plan(
-                resolved.request(),
-                resolved.sources(),
-                resolved.estimator(),
-                restore,
+                plan.request(),
+                plan.resolver(),
+                plan.estimator(),
+                plan.restore(),
                 scope.spec(),
-                spec,
+                plan.spec(),
                 running,
-                commandTime.elapsed(),
-                Optional.empty(),
-                Optional.empty(),
-                resumed);
+                plan.planning(),
+                plan.contents(),
+                plan.inspectionSkipped(),
+                plan.resumed());
     }
 
     /// Plans the restore that a drill takes.
     public Plan planDrill(RestoreTarget target, ProgressListener progress)
             throws IOException, InterruptedException {
-        return resolve(RestoreRequest.of(target), Optional.empty(), progress).orThrow();
+        return planner(RestoreRequest.of(target), progress).plan().orThrow();
     }
 
     /// Describes a restore without changing anything, or reports why the target is unreachable.
@@ -273,47 +277,49 @@ public final class RestoreService {
     /// @param inspect whether to download and summarize the contents regardless of their size
     public Outcome preview(RestoreRequest request, boolean inspect, ProgressListener progress)
             throws IOException, InterruptedException {
-        Outcome outcome = resolve(request, Optional.empty(), progress);
-        if (!(outcome instanceof Plan resolved)) {
+        Outcome outcome = planner(request, progress).plan();
+        if (!(outcome instanceof Plan plan)) {
             return outcome;
         }
-        var spec = Optional.<ManagedSpec>empty();
         if (request.destination() instanceof NewCluster cluster) {
-            spec = Optional.of(spec(cluster, resolved.restore(), progress));
+            plan = plan.forCluster(spec(cluster, plan.restore(), progress), /* begun= */ false);
         }
         // The restore itself does not download the backup to summarize it, so that time is not in
         // the plan.
-        Plan plan = complete(resolved, spec, /* resumed= */ false, /* compare= */ true);
+        return inspect(complete(plan), inspect, progress);
+    }
+
+    private Plan inspect(Plan plan, boolean anySize, ProgressListener progress)
+            throws IOException, InterruptedException {
         var skipped =
                 InspectionSkipped.of(
                         plan.restore().base().encryption().isEmpty() || scope.identities().any(),
                         plan.point().chain().storedBytes(),
-                        inspect);
+                        anySize);
         if (skipped.isPresent()) {
-            return plan.inspected(Optional.empty(), skipped);
+            return plan.notInspected(skipped.get());
         }
         try (var transfer = progress.transfer();
                 var inputs =
-                        plan.repository()
-                                .fetch(plan.point().chain(), plan.sources().scratch(), transfer)) {
+                        plan.repository().fetch(plan.point().chain(), plan.scratch(), transfer)) {
             var contents = RestoreContents.of(ContentSummary.of(inputs));
             var fetched =
                     new RestorePlan(
-                            plan.sources().resolver().withChain(plan.point(), inputs.chain()),
+                            plan.resolver().points().withChain(plan.point(), inputs.chain()),
                             plan.restore().options());
-            return plan.with(fetched).inspected(Optional.of(contents), skipped);
+            return plan.with(fetched).inspected(contents);
         }
     }
 
     /// Like [#preview], but has no destination and never downloads a snapshot.
-    public Outcome outline(RestoreTarget target) throws IOException, InterruptedException {
+    ///
+    /// @param history that of this service's repository
+    public Outcome outline(TrustedHistory history, RestoreTarget target)
+            throws IOException, InterruptedException {
         Outcome outcome =
-                resolve(RestoreRequest.of(target), Optional.empty(), ProgressListener.NONE);
-        if (!(outcome instanceof Plan resolved)) {
-            return outcome;
-        }
-        return complete(resolved, Optional.empty(), /* resumed= */ false, /* compare= */ false)
-                .plannedIn(Duration.ZERO);
+                RestorePlanner.of(scope, history, RestoreRequest.of(target), ProgressListener.NONE)
+                        .plan();
+        return outcome instanceof Plan plan ? complete(plan, Agreement.NOT_COMPARABLE) : outcome;
     }
 
     /// Returns the name of the cluster whose backups are restored.
@@ -351,7 +357,10 @@ public final class RestoreService {
                         source.isPresent()
                                 ? builder.inheriting(source.get())
                                 : withoutSource(builder, cluster));
-        backups.checkEncryptionChoice(spec, source, scope);
+        boolean sourceIsUndecided =
+                source.isPresent()
+                        && !source.get().backup().storesWithoutEncryptionChoice().isEmpty();
+        backups.checkEncryptionChoice(spec, sourceIsUndecided, scope);
         if (cluster.caDirectory().isPresent()) {
             ClusterCas cas = ClusterPki.checkCas(cluster.caDirectory().get(), clock.instant());
             MemberCertificates.requirePermitted(cas, spec.hosts(), spec.extraNames());
@@ -377,9 +386,9 @@ public final class RestoreService {
             OperationWait.awaitFree(clusters, cluster.name(), lockTimeout, progress);
             return planCluster(request, cluster, progress);
         }
-        Plan resolved = resolve(request, Optional.empty(), progress).orThrow();
+        Plan resolved = planner(request, progress).plan().orThrow();
         resolved.repository().requireDecryptable(resolved.point().chain());
-        Plan plan = complete(resolved, Optional.empty(), /* resumed= */ false, /* compare= */ true);
+        Plan plan = complete(resolved);
         if (request.destination() instanceof ToFile(var file)) {
             requireWritable(file, plan);
         }
@@ -406,7 +415,7 @@ public final class RestoreService {
         // The run first removes the files that a killed run has left there.
         if (!Files.exists(RestoreRun.stagingDirectory(file))) {
             SnapshotRebuilder.requireSpace(
-                    plan.restore(), plan.sources().scratch().directory(), file.resolveSibling(""));
+                    plan.restore(), plan.scratch().directory(), file.resolveSibling(""));
         }
     }
 
@@ -414,7 +423,11 @@ public final class RestoreService {
             throws IOException, InterruptedException {
         Optional<Unfinished> unfinished = Unfinished.read(clusters, cluster.name());
         clusters.registry().requireNameUnused(cluster.name());
-        Plan resolved = resolve(request, unfinished, progress).orThrow();
+        RestorePlanner planner = planner(request, progress);
+        Plan resolved =
+                unfinished.isPresent()
+                        ? planner.resume(unfinished.get())
+                        : planner.plan().orThrow();
         resolved.repository().requireDecryptable(resolved.point().chain());
         var begun = unfinished.filter(Unfinished::begun);
         var spec =
@@ -430,7 +443,7 @@ public final class RestoreService {
         serverChecks
                 .apply(new Servers(spec, cluster.specFile().orElse(null)))
                 .requireForNewCluster(spec, progress);
-        return complete(resolved, Optional.of(spec), begun.isPresent(), /* compare= */ true);
+        return complete(resolved.forCluster(spec, begun.isPresent()));
     }
 
     /// Returns what a new cluster weakens. Under its predecessor's name, it continues that

@@ -11,7 +11,6 @@ import dev.quorate.backup.repository.EncryptionGate;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.backup.store.fs.DirectoryCalls;
 import dev.quorate.certs.SigningKey;
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.RestorePlan;
@@ -83,14 +82,11 @@ record RestoredBackups(
     /// Refuses a spec file that starts a remote repository without a choice of encryption. The
     /// restore of a repository that itself has made no choice is never refused; only the new
     /// cluster's uploads are.
-    void checkEncryptionChoice(ManagedSpec spec, Optional<ClusterSpec> source, BackupScope scope) {
+    void checkEncryptionChoice(ManagedSpec spec, boolean sourceIsUndecided, BackupScope scope) {
         List<StoreAddress> undecided = spec.backup().storesWithoutEncryptionChoice();
         if (undecided.isEmpty()) {
             return;
         }
-        boolean sourceIsUndecided =
-                source.isPresent()
-                        && !source.get().backup().storesWithoutEncryptionChoice().isEmpty();
         boolean readsUnencrypted = scope.address().isRemote() && plan.base().encryption().isEmpty();
         if (!sourceIsUndecided && !readsUnencrypted) {
             throw EncryptionGate.refusal(

@@ -4,6 +4,7 @@ import dev.quorate.TransferListener;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.BranchSelector;
 import dev.quorate.backup.history.LiveContent;
+import dev.quorate.backup.history.LiveRevision;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.history.UnrecordedForks;
 import dev.quorate.backup.log.ChangeLog;
@@ -13,7 +14,6 @@ import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.restore.plan.LiveRevision;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestorePointResolver;
@@ -135,8 +135,15 @@ record Restores(HistoryWorld world, BackupStore store, StoredHistory history) {
     }
 
     RestorePointResolver resolver(Optional<LiveRevision> live) {
-        return new RestoreRepository(repository(), log(world, store), history.log())
-                .resolver(catalog(), () -> world.scratch, live, world);
+        var source =
+                new RestoreRepository(
+                        repository(), log(world, store), history.log(), Optional.empty());
+        return new RestorePointResolver(
+                catalog(),
+                source.logSearch(() -> world.scratch),
+                source.snapshotSearch(() -> world.scratch),
+                live,
+                world);
     }
 
     interface Reader<T> {

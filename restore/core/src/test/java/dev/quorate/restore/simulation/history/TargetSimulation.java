@@ -1,10 +1,10 @@
 package dev.quorate.restore.simulation.history;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.backup.history.LiveRevision;
 import dev.quorate.backup.snapshot.AuthState;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.mvcc.RandomHistory;
-import dev.quorate.restore.plan.LiveRevision;
 import dev.quorate.restore.plan.Resolution;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestorePointResolver;

@@ -1,4 +1,4 @@
-package dev.quorate.app.restore;
+package dev.quorate.app.backup;
 
 import dev.quorate.Deadline;
 import dev.quorate.backup.format.LineageId;

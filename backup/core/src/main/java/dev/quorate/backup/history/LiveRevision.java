@@ -1,4 +1,4 @@
-package dev.quorate.restore.plan;
+package dev.quorate.backup.history;
 
 import java.time.Instant;
 
