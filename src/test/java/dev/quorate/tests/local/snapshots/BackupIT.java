@@ -367,8 +367,12 @@ class BackupIT {
                                         "new",
                                         "--local",
                                         "1"))
-                        .expect(0);
-        assertThat(plan.out()).contains(last);
+                        .expect(6);
+        assertThat(plan.err())
+                .contains(
+                        "cannot tell which point is the latest",
+                        "@%d  # for the earlier data"
+                                .formatted(good.path("items").get(1).path("revision").asLong()));
     }
 
     /// `--yes` is not sufficient, because no later backup contains the revisions before a
