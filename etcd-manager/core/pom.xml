@@ -229,6 +229,7 @@
                                 <include>dev/quorate/manager/host/HostContract*</include>
                                 <include>dev/quorate/manager/host/local/FakeMember*</include>
                                 <include>dev/quorate/manager/spec/local/TestPorts*</include>
+                                <include>dev/quorate/manager/etcd/grpc/TestKeys*</include>
                             </includes>
                         </configuration>
                     </execution>
