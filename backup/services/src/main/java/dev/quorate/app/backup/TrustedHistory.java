@@ -23,8 +23,7 @@ import java.time.InstantSource;
 import java.util.Optional;
 
 /// The backups, archive and lineages of one cluster, from one listing of its store. Restores and
-/// all other readers begin with [#open]. It hands out neither the store nor the cluster nor a
-/// private key.
+/// all other readers begin with [#open]. It hands out neither the cluster nor a private key.
 public final class TrustedHistory {
     private final BackupScope scope;
     private final InstantSource clock;

@@ -275,8 +275,11 @@ public final class InPlacePlanner implements Closeable {
         RestoreService.Plan source = data.source();
         RestorePlan restore = source.restore();
         EtcdVersion version = restore.options().version();
+        // A refusal here concerns only this backup, so it is not recorded for status.
         InPlaceDriver.Layout layout =
-                version.equals(cluster().version()) ? placed : observer.place(version);
+                version.equals(cluster().version())
+                        ? placed
+                        : cluster().layout(version, observer.registry(), observer.view());
         var notes = new ArrayList<>(choice.notes(cluster().handle()));
         notes.addAll(new InPlaceNotes(cluster()).onOtherCluster(source));
 
