@@ -90,6 +90,7 @@ public enum Subcommand {
     RESTORE_PLAN("restore plan", StoreUse.DECRYPTS),
     RESTORE_RUN("restore run", StoreUse.DECRYPTS),
     RESTORE_UNDO("restore undo", StoreUse.DECRYPTS),
+    REVERT("revert", StoreUse.DECRYPTS),
     SNAPSHOT_SHOW("snapshot show", StoreUse.NONE),
     SNAPSHOT_VERIFY("snapshot verify", StoreUse.NONE),
     STATE_MIGRATE("state migrate", StoreUse.NONE),

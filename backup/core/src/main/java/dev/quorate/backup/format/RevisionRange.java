@@ -32,4 +32,10 @@ public record RevisionRange(
     public String text(boolean severalLineages) {
         return severalLineages ? text() + " of lineage " + lineage : text();
     }
+
+    /// Returns the value of `--revisions`, which names the lineage only if there are several.
+    public String argument(boolean severalLineages) {
+        String revisions = first == last ? Long.toString(first) : first + "-" + last;
+        return severalLineages ? lineage + "@" + revisions : revisions;
+    }
 }
