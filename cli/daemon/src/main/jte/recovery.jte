@@ -6,6 +6,7 @@
 @param java.util.List<Lane> events
 @param dev.quorate.app.activity.BackupTimeline timeline
 @param TimeField field
+@param java.util.Optional<SpikeKind> spike = java.util.Optional.empty()
 @param String selection
 !{var at = field.at();}
 @template.layout(frame = frame, content = @`
@@ -39,20 +40,24 @@
       @template.legend(Mark.OK, "drill passed")
       @template.legend(Mark.BAD, "gap, corrupt, failed or critical")
     </div>
-    !{var spikes = chart.spikes();}
-    @if(!spikes.isEmpty())
-      <nav id="spikes" class="ranges">
-        <small>Most deletes per minute:</small>
-        @for(var spike : spikes)
-          <a href="${spike.url()}">${spike.text()}</a>
-        @endfor
-      </nav>
-    @endif
+    @for(var kind : SpikeKind.values())
+      !{var links = chart.spikes(kind);}
+      @if(!links.isEmpty())
+        <nav id="most-${kind.text()}" class="ranges">
+          <small>Most ${kind.text()} per minute:</small>
+          @for(var link : links)
+            <a href="${link.url()}">${link.text()}</a>
+          @endfor
+        </nav>
+      @endif
+    @endfor
   </section>
   <%-- A refresh keeps this element, because planning reads the backup store, and the operator may be typing. --%>
   <section id="plan" hx-preserve>
-    @if(at.isPresent())
-      <h2>Restore plan for ${selection.contains("until") ? "the deletions at" : ""} ${TimeRange.second(at.get())} UTC</h2>
+    @if(at.isPresent() && spike.isPresent())
+      <h2>Undo the ${spike.get().text()} at ${TimeRange.minute(at.get())} UTC</h2>
+    @elseif(at.isPresent())
+      <h2>Restore plan for ${TimeRange.second(at.get())} UTC</h2>
     @else
       <h2>Restore plan</h2>
       <p class="muted">Enter a time, or click a point in the timeline or a spike of deletes, to see what a restore would lose and the command that runs it.</p>

@@ -175,8 +175,7 @@ class DashboardIT {
     }
 
     private static void restoreDeletedKeys(Page page) throws Exception {
-        // Only the bars of deletes link to a range.
-        page.locator("#timeline svg a[href*='until='] rect").click();
+        page.locator("#timeline svg a[href*='spike=deletes'] rect").click();
         page.locator("#plan", text(KEYS + " keys deleted")).waitFor();
         var command = page.locator("#plan .command code").first().innerText();
         assertThat(etcdctl("get", "--prefix", "/orders/")).isBlank();

@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
@@ -109,58 +108,50 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
     }
 
     Lane puts() {
-        return counts("Puts", Writes::peakPuts, "accent", bucket -> planUrl(bucket.start()));
+        return counts(SpikeKind.PUTS);
     }
 
     Lane deletes() {
-        return counts(
-                "Deletes",
-                Writes::peakDeletes,
-                "deletes",
-                bucket -> peakDeletes(bucket) > 0 ? deletionsUrl(bucket) : planUrl(bucket.start()));
+        return counts(SpikeKind.DELETES);
     }
 
     /// Draws the busiest minute of each bucket, because an average would hide a mass deletion.
-    private Lane counts(
-            String noun, ToLongFunction<Writes> peak, String color, Function<Bucket, String> url) {
+    private Lane counts(SpikeKind kind) {
         var largest =
                 series.buckets().stream()
                         .flatMap(bucket -> bucket.writes().stream())
-                        .mapToLong(peak)
+                        .mapToLong(kind::peak)
                         .max()
                         .orElse(0);
         long top = axisTop(largest);
         var title =
-                noun
+                kind.title
                         + " per minute"
                         + (series.stepSeconds().toMinutes() > 1
                                 ? " (peak of each " + Text.age(series.stepSeconds()) + ")"
                                 : "");
         var lane = new Lane(title, List.of(Text.number(top), Text.number(top / 2), "0"));
-        for (var bucket : series.buckets()) {
-            var tooltip = TimeRange.minute(bucket.start()) + ": ";
+        for (Bucket bucket : series.buckets()) {
+            Instant time = bucket.start();
+            String text = "not observed";
+            String url = planUrl(time);
             if (bucket.writes().isEmpty()) {
                 lane.boxes().add(box(bucket, 1, "unknown"));
-                tooltip += "not observed";
             } else {
-                var writes = bucket.writes().get();
-                lane.boxes()
-                        .add(
-                                box(
-                                        bucket,
-                                        (double) peak.applyAsLong(writes) / top,
-                                        (writes.late() > 0 ? "soft " : "area ") + color));
-                tooltip +=
-                        Text.number(peak.applyAsLong(writes))
-                                + " per minute"
-                                + (writes.late() > 0
-                                        ? "; "
-                                                + Text.count(writes.late(), "change")
-                                                + " made earlier"
-                                        : "");
+                Writes writes = bucket.writes().get();
+                String style = (writes.late() > 0 ? "soft " : "area ") + kind.color;
+                lane.boxes().add(box(bucket, (double) kind.peak(writes) / top, style));
+                text = Text.number(kind.peak(writes)) + " per minute";
+                if (writes.late() > 0) {
+                    text += "; " + Text.count(writes.late(), "change") + " made earlier";
+                }
+                if (kind.peak(writes) > 0) {
+                    time = kind.peakAt(writes);
+                    url = spikeUrl(kind, time);
+                }
             }
-            lane.targets()
-                    .add(new Target(x(bucket.start()), width(bucket), tooltip, url.apply(bucket)));
+            String tooltip = TimeRange.minute(time) + ": " + text;
+            lane.targets().add(new Target(x(bucket.start()), width(bucket), tooltip, url));
         }
         return lane;
     }
@@ -247,25 +238,21 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
         return lane;
     }
 
-    /// Returns links to the minutes with the most deletes, whose bars are too narrow for a finger.
-    List<Link> spikes() {
+    /// Returns links to the busiest minutes, whose bars are too narrow for a finger.
+    List<Link> spikes(SpikeKind kind) {
         return series.buckets().stream()
-                .filter(bucket -> peakDeletes(bucket) > 0)
-                .sorted(Comparator.comparingLong(Chart::peakDeletes).reversed())
+                .flatMap(bucket -> bucket.writes().stream())
+                .filter(writes -> kind.peak(writes) > 0)
+                .sorted(Comparator.comparingLong(kind::peak).reversed())
                 .limit(SPIKES)
-                .map(bucket ->
-                        new Link(
-                                "%s at %s"
-                                        .formatted(
-                                                Text.number(peakDeletes(bucket)),
-                                                TimeRange.minute(bucket.start())),
-                                deletionsUrl(bucket),
-                                false))
+                .map(writes -> spike(kind, writes))
                 .toList();
     }
 
-    private static long peakDeletes(Bucket bucket) {
-        return bucket.writes().map(Writes::peakDeletes).orElse(0L);
+    private Link spike(SpikeKind kind, Writes writes) {
+        Instant minute = kind.peakAt(writes);
+        String text = Text.number(kind.peak(writes)) + " at " + TimeRange.minute(minute);
+        return new Link(text, spikeUrl(kind, minute), false);
     }
 
     List<Lane> recovery(BackupTimeline timeline) {
@@ -402,9 +389,9 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
         return "%s?%s&at=%s#plan".formatted(recoveryUrl, range.query(), time);
     }
 
-    private String deletionsUrl(Bucket bucket) {
-        return "%s?%s&at=%s&until=%s#plan"
-                .formatted(recoveryUrl, range.query(), bucket.start(), end(bucket));
+    private String spikeUrl(SpikeKind kind, Instant minute) {
+        return "%s?%s&at=%s&spike=%s#plan"
+                .formatted(recoveryUrl, range.query(), minute, kind.text());
     }
 
     Box box(Bucket bucket, double level, String style) {

@@ -148,11 +148,14 @@ public record Pages(
         var timeline = activity.timeline(entry.name());
         var chart = chart(entry, backupsSince(timeline), request);
         var field = TimeField.of(request, now());
-        var selection =
-                field.at().map(time -> "&at=" + time).orElse("")
-                        + TimeRange.instant(request, "until")
-                                .map(time -> "&until=" + time)
-                                .orElse("");
+        Optional<SpikeKind> spike = SpikeKind.of(request);
+        String selection =
+                field.at()
+                        .map(time ->
+                                "&at="
+                                        + time
+                                        + spike.map(kind -> "&spike=" + kind.text()).orElse(""))
+                        .orElse("");
         var frame = frame(entry, "Recovery", "?" + chart.range().query() + selection);
         return render(
                 field.problem().isEmpty() ? 200 : 400,
@@ -170,18 +173,20 @@ public record Pages(
                         events(entry, chart, activity.history(entry.name()).items().reversed()),
                         "field",
                         field,
+                        "spike",
+                        spike,
                         "selection",
                         selection));
     }
 
-    /// Plans a restore of the time `at` or, with `until`, of the deletions between the two.
+    /// Plans a restore of the time `at` or, with `spike`, how to undo the spike in that minute.
     private Response plan(String name, Request request) throws InterruptedException {
         var at = TimeRange.instant(request, "at").orElse(now());
-        var until = TimeRange.instant(request, "until");
+        Optional<SpikeKind> spike = SpikeKind.of(request);
         try {
             var plan =
-                    until.isPresent()
-                            ? activity.planBeforeDeletions(name, at, until.get())
+                    spike.isPresent()
+                            ? activity.planBeforeDeletions(name, at, at.plusSeconds(60))
                             : activity.planAt(name, at);
             return render(200, "plan", Map.of("plan", plan, "now", now()));
         } catch (OperatorException | IOException | UncheckedIOException e) {

@@ -75,7 +75,7 @@ record TimeRange(Instant from, Instant to, Kind kind) {
                 });
     }
 
-    private static OperatorException invalid(String name, String value, String expected) {
+    static OperatorException invalid(String name, String value, String expected) {
         return ErrorCode.USAGE.error(
                 "invalid parameter %s=%s: expected %s".formatted(name, value, expected),
                 Remedy.NONE);

@@ -11,12 +11,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Problem;
 import dev.quorate.Remedy;
+import dev.quorate.Text;
 import dev.quorate.app.TestState;
 import dev.quorate.app.activity.BackupDay;
 import dev.quorate.app.activity.BackupTimeline;
 import dev.quorate.app.activity.ConditionPeriod;
 import dev.quorate.app.activity.KeyUsage;
 import dev.quorate.app.activity.MemberSeries;
+import dev.quorate.app.activity.MinuteFile;
 import dev.quorate.app.activity.RestoreAdvice;
 import dev.quorate.app.backup.BackupContents;
 import dev.quorate.app.status.model.ClusterSummary;
@@ -50,6 +52,7 @@ import java.time.LocalDate;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -220,16 +223,54 @@ class PagesTest {
         assertThat(lane.boxes()).extracting(Lane.Box::level).containsExactly(1.0, 0.0, 0.75);
     }
 
-    @Test
-    void spikeOfDeletesLinksToThePlanForItsBucket() {
-        var chart = chart(12, 5, i -> writes(10, i == 6 ? 1200 : 1));
-        var url =
-                "/clusters/prod/recovery?range=1h&at=2026-03-01T11:30:00Z&until=2026-03-01T11:35:00Z#plan";
+    @ParameterizedTest
+    @CsvSource({"deletes, 1200, 12", "puts, 900, 7"})
+    void spikeKeepsItsMinuteAndStaysInTheChartAtEveryZoom(String name, long count, int minutesAgo)
+            throws Exception {
+        new TestState(stateRoot).register("dev");
+        MinuteFile.of(ManagerState.open(stateRoot).clusterDirectory("dev"))
+                .add(List.of(busyMinute(12, 1, 1200), busyMinute(7, 900, 1)));
+        Instant minute = NOW.minusSeconds(60L * minutesAgo);
+        String selection = "&at=%s&spike=%s".formatted(minute, name);
+        String label = Text.number(count) + " at " + TimeRange.minute(minute);
+        String url = link(get("/clusters/dev/recovery?range=14d"), label);
 
-        assertThat(chart.spikes().getFirst())
-                .isEqualTo(new Frame.Link("1,200 at Mar 1 11:30", url, false));
-        assertThat(chart.deletes().targets().get(6).url()).isEqualTo(url);
-        assertThat(chart.deletes().boxes().get(6).x()).isEqualTo("50.0%");
+        for (int zoom = 0; zoom < 8; zoom++) {
+            String html = get(url);
+            assertThat(url).endsWith(selection);
+            assertThat(link(html, label)).endsWith(selection);
+            assertThat(html)
+                    .contains(
+                            "class=\"cursor\"",
+                            "<title>"
+                                    + TimeRange.minute(minute)
+                                    + ": "
+                                    + Text.number(count)
+                                    + " per minute");
+            assertThat(text(html))
+                    .contains("Undo the %s at %s UTC".formatted(name, TimeRange.minute(minute)));
+            url = "/clusters/dev/recovery" + link(html, "Zoom in");
+        }
+    }
+
+    private static MinuteFile.Minute busyMinute(int minutesAgo, long puts, long deletes) {
+        long number = NOW.getEpochSecond() / 60 - minutesAgo;
+        return new MinuteFile.Minute(number, true, puts, deletes, 0, Optional.empty(), 0, 0, 0, 0);
+    }
+
+    /// Returns the address of the link with a text, as a browser would request it.
+    private static String link(String html, String text) {
+        Matcher link =
+                Pattern.compile("<a href=\"([^\"#]*)[^>]*>" + Pattern.quote(text)).matcher(html);
+        assertThat(link.find()).as("a link " + text).isTrue();
+        return link.group(1).replace("&amp;", "&");
+    }
+
+    private String get(String url) throws Exception {
+        Pages now = pages();
+        return body(
+                new Pages(now.live(), now.activity(), InstantSource.fixed(NOW))
+                        .handle(TestRequests.of(url)));
     }
 
     @Test

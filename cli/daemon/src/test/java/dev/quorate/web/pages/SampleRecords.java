@@ -203,6 +203,6 @@ final class SampleRecords {
     }
 
     static Optional<Writes> writes(long puts, long deletes) {
-        return Optional.of(new Writes(1, puts, deletes, puts, deletes, 0));
+        return Optional.of(new Writes(1, puts, deletes, puts, NOW, deletes, NOW, 0));
     }
 }

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -35,11 +36,20 @@ public record ActivitySeries(Instant from, Instant to, Duration stepSeconds, Lis
     ///
     /// @param minutes the number of observed minutes
     /// @param peakPuts the puts of the minute with the most puts
+    /// @param peakPutsAt the start of that minute
     /// @param peakDeletes the deletes of the minute with the most deletes
+    /// @param peakDeletesAt the start of that minute
     /// @param late how many of the puts and deletes the archiver caught up on after an
     ///   interruption; they were made at an unknown earlier time
     public record Writes(
-            int minutes, long puts, long deletes, long peakPuts, long peakDeletes, long late) {}
+            int minutes,
+            long puts,
+            long deletes,
+            long peakPuts,
+            Instant peakPutsAt,
+            long peakDeletes,
+            Instant peakDeletesAt,
+            long late) {}
 
     static ActivitySeries read(MinuteFile file, Instant from, Instant to, int bucketsMax)
             throws IOException {
@@ -70,25 +80,29 @@ public record ActivitySeries(Instant from, Instant to, Duration stepSeconds, Lis
     }
 
     private static Bucket bucket(Instant start, List<Minute> minutes) {
-        var watched = minutes.stream().filter(Minute::watched).toList();
-        var puts = watched.stream().mapToLong(Minute::puts).summaryStatistics();
-        var deletes = watched.stream().mapToLong(Minute::deletes).summaryStatistics();
-        var writes =
-                new Writes(
-                        watched.size(),
-                        puts.getSum(),
-                        deletes.getSum(),
-                        puts.getMax(),
-                        deletes.getMax(),
-                        watched.stream().mapToLong(Minute::late).sum());
+        List<Minute> watched = minutes.stream().filter(Minute::watched).toList();
         var largest =
                 minutes.stream()
                         .filter(minute -> minute.databaseBytes() > 0)
                         .max(Comparator.comparingLong(Minute::databaseBytes));
         return new Bucket(
                 start,
-                watched.isEmpty() ? Optional.empty() : Optional.of(writes),
+                watched.isEmpty() ? Optional.empty() : Optional.of(writes(watched)),
                 largest.map(Minute::databaseBytes),
                 largest.map(Minute::inUseBytes));
+    }
+
+    private static Writes writes(List<Minute> watched) {
+        Minute mostPuts = Collections.max(watched, Comparator.comparingLong(Minute::puts));
+        Minute mostDeletes = Collections.max(watched, Comparator.comparingLong(Minute::deletes));
+        return new Writes(
+                watched.size(),
+                watched.stream().mapToLong(Minute::puts).sum(),
+                watched.stream().mapToLong(Minute::deletes).sum(),
+                mostPuts.puts(),
+                mostPuts.start(),
+                mostDeletes.deletes(),
+                mostDeletes.start(),
+                watched.stream().mapToLong(Minute::late).sum());
     }
 }

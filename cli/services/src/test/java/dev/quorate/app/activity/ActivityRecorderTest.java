@@ -77,8 +77,8 @@ class ActivityRecorderTest {
                 .toList();
     }
 
-    private static Optional<Writes> minute(long puts, long deletes) {
-        return Optional.of(new Writes(1, puts, deletes, puts, deletes, 0));
+    private static Optional<Writes> minute(Instant start, long puts, long deletes) {
+        return Optional.of(new Writes(1, puts, deletes, puts, start, deletes, start, 0));
     }
 
     @Test
@@ -89,7 +89,9 @@ class ActivityRecorderTest {
         recorder.record(Optional.empty(), false);
         now = now.plusSeconds(60);
 
-        assertThat(writes(START, 10)).containsExactly(minute(3, 1), minute(0, 0), Optional.empty());
+        assertThat(writes(START, 10))
+                .containsExactly(
+                        minute(START, 3, 1), minute(START.plusSeconds(60), 0, 0), Optional.empty());
     }
 
     @Test
@@ -104,7 +106,7 @@ class ActivityRecorderTest {
         recorder.received(LINEAGE, change(false, 3, "a"), 0, now);
         endMinute();
 
-        assertThat(writes(START, 10)).containsExactly(minute(1, 3));
+        assertThat(writes(START, 10)).containsExactly(minute(START, 1, 3));
     }
 
     @Test
@@ -113,7 +115,7 @@ class ActivityRecorderTest {
         recorder.received(new LineageId("00000000000000c1-bb"), change(true, 2, "a"), 0, now);
         endMinute();
 
-        assertThat(writes(START, 10)).containsExactly(minute(5, 1));
+        assertThat(writes(START, 10)).containsExactly(minute(START, 5, 1));
     }
 
     @Test
@@ -122,15 +124,16 @@ class ActivityRecorderTest {
         write(1, 0);
         endMinute();
 
-        assertThat(writes(START, 10)).containsExactly(Optional.of(new Writes(1, 1, 1, 1, 1, 1)));
+        assertThat(writes(START, 10))
+                .containsExactly(Optional.of(new Writes(1, 1, 1, 1, START, 1, START, 1)));
         assertThat(PrefixWrites.file(state).read().orElseThrow().prefixes())
                 .containsOnlyKeys("/app/");
     }
 
     @Test
-    void downsamplingKeepsPeakOfDeletes() throws IOException {
+    void downsamplingKeepsEachPeakAndItsMinute() throws IOException {
         for (int i = 0; i < 120; i++) {
-            write(2, i == 77 ? 500 : 1);
+            write(i == 83 ? 300 : 2, i == 77 ? 500 : 1);
             endMinute();
         }
 
@@ -139,7 +142,12 @@ class ActivityRecorderTest {
         assertThat(buckets)
                 .hasSizeBetween(6, 7)
                 .filteredOn(each -> each.peakDeletes() == 500)
-                .hasSize(1);
+                .extracting(Writes::peakDeletesAt)
+                .containsExactly(START.plusSeconds(77 * 60));
+        assertThat(buckets)
+                .filteredOn(each -> each.peakPuts() == 300)
+                .extracting(Writes::peakPutsAt)
+                .containsExactly(START.plusSeconds(83 * 60));
         assertThat(buckets.stream().mapToLong(Writes::deletes).sum()).isEqualTo(619);
     }
 
@@ -152,7 +160,11 @@ class ActivityRecorderTest {
             write(puts, 0);
             endMinute();
         }
-        assertThat(writes(first, 10)).containsExactly(minute(1, 0), minute(2, 0), minute(3, 0));
+        assertThat(writes(first, 10))
+                .containsExactly(
+                        minute(first, 1, 0),
+                        minute(first.plusSeconds(60), 2, 0),
+                        minute(first.plusSeconds(120), 3, 0));
 
         var later = first.plus(MinuteRing.RETENTION);
         now = later;
@@ -160,7 +172,7 @@ class ActivityRecorderTest {
         endMinute();
         now = now.plusSeconds(60);
 
-        assertThat(writes(later, 10)).containsExactly(minute(7, 0), Optional.empty());
+        assertThat(writes(later, 10)).containsExactly(minute(later, 7, 0), Optional.empty());
         assertThat(Files.size(MinuteFile.of(state).path())).isLessThan(6 << 20);
     }
 
@@ -179,7 +191,11 @@ class ActivityRecorderTest {
         write(3, 0);
         endMinute();
 
-        assertThat(writes(START, 10)).containsExactly(minute(1, 0), Optional.empty(), minute(3, 0));
+        assertThat(writes(START, 10))
+                .containsExactly(
+                        minute(START, 1, 0),
+                        Optional.empty(),
+                        minute(START.plusSeconds(120), 3, 0));
         assertThat(PrefixWrites.file(state).read().orElseThrow().prefixes())
                 .hasEntrySatisfying("/app/", count -> assertThat(count.puts()).isEqualTo(3));
     }
@@ -194,7 +210,8 @@ class ActivityRecorderTest {
         write(2, 0);
         endMinute();
 
-        assertThat(writes(START, 10)).containsExactly(Optional.empty(), minute(2, 0));
+        assertThat(writes(START, 10))
+                .containsExactly(Optional.empty(), minute(START.plusSeconds(60), 2, 0));
     }
 
     @Test

@@ -1,0 +1,50 @@
+package dev.quorate.web.pages;
+
+import dev.quorate.app.activity.ActivitySeries.Writes;
+import dev.quorate.web.Request;
+
+import java.time.Instant;
+import java.util.Locale;
+import java.util.Optional;
+
+/// The kinds of change that the timeline counts. Puts include creations and overwrites.
+enum SpikeKind {
+    DELETES("Deletes", "deletes"),
+    PUTS("Puts", "accent");
+
+    final String title;
+
+    /// A class in `dashboard.css`.
+    final String color;
+
+    SpikeKind(String title, String color) {
+        this.title = title;
+        this.color = color;
+    }
+
+    /// Reads `spike`, which says that `at` is the minute of a spike and not a point in time.
+    static Optional<SpikeKind> of(Request request) {
+        return request.parameter("spike").map(SpikeKind::parse);
+    }
+
+    private static SpikeKind parse(String text) {
+        for (SpikeKind kind : values()) {
+            if (kind.text().equals(text)) {
+                return kind;
+            }
+        }
+        throw TimeRange.invalid("spike", text, "deletes or puts");
+    }
+
+    String text() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    long peak(Writes writes) {
+        return this == PUTS ? writes.peakPuts() : writes.peakDeletes();
+    }
+
+    Instant peakAt(Writes writes) {
+        return this == PUTS ? writes.peakPutsAt() : writes.peakDeletesAt();
+    }
+}
