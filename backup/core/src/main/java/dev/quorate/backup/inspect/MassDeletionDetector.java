@@ -92,6 +92,9 @@ public final class MassDeletionDetector implements HistoryVisitor {
             return new MassDeletion(
                     first.lineage(),
                     prefix(PathDepth.NATURAL.group(first.key()).length),
+                    List.of(),
+                    false,
+                    PathDepth.isKubernetes(first.key()),
                     deletions,
                     first.revision(),
                     last.revision(),

@@ -51,6 +51,11 @@ public record PathDepth(int parts) {
         return Arrays.copyOf(key, end);
     }
 
+    /// Returns whether the key is below the prefix of a Kubernetes API server.
+    static boolean isKubernetes(byte[] key) {
+        return KUBERNETES.stream().anyMatch(root -> new KeyScope.Prefix(root).contains(key));
+    }
+
     private static int natural(byte[] key) {
         for (var root : KUBERNETES) {
             if (new KeyScope.Prefix(root).contains(key)) {

@@ -11,15 +11,25 @@ import dev.quorate.manager.spec.value.DnsLabel;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /// A burst of deletions under one prefix, with the commands that undo it.
 ///
+/// @param excluded the prefixes of other deletions below `prefix` in the same revisions
+/// @param routine true if the keys keep coming and going, as locks and queue items do
+/// @param kubernetes true if a key is below the prefix of a Kubernetes API server
 /// @param keys the number of deletions
 /// @param timed false if `from` and `until` are only bounds on the time of the burst
+/// @param restoreKeys copies all keys below the prefix as they were at `revisionBefore`
+/// @param revert undoes exactly these deletions; empty for Kubernetes keys, and unless they are in
+///   the history of a running cluster
 public record DeletionBurst(
         LineageId lineage,
         String prefix,
         String prefixBase64,
+        List<String> excluded,
+        boolean routine,
+        boolean kubernetes,
         long keys,
         long firstRevision,
         long lastRevision,
@@ -28,10 +38,12 @@ public record DeletionBurst(
         Instant until,
         boolean timed,
         Remedy restoreAll,
-        Remedy restoreKeys) {
+        Remedy restoreKeys,
+        Optional<Remedy> revert) {
     /// Describes a burst.
     ///
     /// @param clusterExists whether the keys can be restored into the original cluster
+    /// @param inLiveHistory whether the running cluster has these revisions in its history
     /// @param onServers whether the hosts of a new cluster are for the operator to choose
     /// @param severalLineages whether a revision is ambiguous without its lineage
     /// @param options appended to the restore commands
@@ -39,6 +51,7 @@ public record DeletionBurst(
             MassDeletion burst,
             String cluster,
             boolean clusterExists,
+            boolean inLiveHistory,
             boolean onServers,
             boolean severalLineages,
             List<String> options) {
@@ -67,10 +80,25 @@ public record DeletionBurst(
         if (clusterExists) {
             restoreKeys = restoreKeys.with("--into", cluster);
         }
+        Optional<Remedy> revert = Optional.empty();
+        if (inLiveHistory && !burst.kubernetes()) {
+            revert =
+                    Optional.of(
+                            Subcommand.REVERT
+                                    .on(cluster)
+                                    .withAll(burst.selection().arguments())
+                                    .with(
+                                            "--revisions",
+                                            burst.revisions().argument(severalLineages))
+                                    .withAll(options));
+        }
         return new DeletionBurst(
                 burst.lineage(),
                 prefix,
                 HistoryEntry.base64(burst.prefix()),
+                burst.excluded().stream().map(other -> KeyText.of(other.bytes())).toList(),
+                burst.routine(),
+                burst.kubernetes(),
                 burst.deletions(),
                 burst.firstRevision(),
                 burst.lastRevision(),
@@ -79,7 +107,8 @@ public record DeletionBurst(
                 burst.until(),
                 burst.timed(),
                 restoreAll.withAll(options),
-                restoreKeys.withAll(options));
+                restoreKeys.withAll(options),
+                revert);
     }
 
     /// Returns whether the prefix covers keys that an API server uses.

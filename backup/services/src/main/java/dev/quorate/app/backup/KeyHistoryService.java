@@ -66,6 +66,12 @@ public final class KeyHistoryService {
                                         burst,
                                         history.name(),
                                         clusterExists,
+                                        clusterExists
+                                                && burst.lineage()
+                                                        .equals(
+                                                                timeline.lineageHistories()
+                                                                        .getLast()
+                                                                        .lineage()),
                                         onServers,
                                         severalLineages,
                                         options))

@@ -26,6 +26,9 @@ class MassDeletionViewTest {
                 new MassDeletion(
                         new LineageId("00000000000000c1-aa"),
                         "/config/".getBytes(UTF_8),
+                        List.of(),
+                        false,
+                        false,
                         3,
                         41,
                         60,
@@ -33,7 +36,15 @@ class MassDeletionViewTest {
                         Instant.EPOCH.plusSeconds(2),
                         true);
         var items =
-                List.of(DeletionBurst.of(burst, "dev", clusterExists, onServers, false, List.of()));
+                List.of(
+                        DeletionBurst.of(
+                                burst,
+                                "dev",
+                                clusterExists,
+                                clusterExists,
+                                onServers,
+                                false,
+                                List.of()));
         var found = new KeyHistoryService.Deletions(items, 0, List.of(), Optional.empty(), false);
         return Stream.concat(
                         MassDeletionView.notes(found).stream(),

@@ -41,6 +41,9 @@ class RestoreAdvisorTest {
                 new LineageId("00000000000000c1-a"),
                 prefix,
                 "",
+                List.of(),
+                false,
+                false,
                 keys,
                 first,
                 last,
@@ -49,7 +52,8 @@ class RestoreAdvisorTest {
                 Instant.ofEpochSecond(last),
                 true,
                 Remedy.NONE,
-                Remedy.NONE);
+                Remedy.NONE,
+                Optional.empty());
     }
 
     /// Returns the first and last minute of the spike at minute 30.
