@@ -1,107 +1,85 @@
 package dev.quorate.backup.inspect;
 
 import dev.quorate.backup.inspect.KeyEvent.Kind;
-import dev.quorate.backup.inspect.RoutineDeletions.Group;
 import dev.quorate.backup.inspect.Timeline.LineageHistory;
-
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.SequencedMap;
+import org.jspecify.annotations.Nullable;
 
-/// Groups deletions into bursts: keys of one group that are deleted in quick succession.
+/// Groups deletions into bursts, each of which one revert undoes without reviving other keys.
+///
+/// 1. A deletion waits until later changes have shown whether its key is transient.
+/// 2. The deletions of one revision are one request. A large request is a burst of its own.
+/// 3. Other requests form a burst if they delete keys of one group in quick succession. Transient
+///    keys have separate bursts, so they do not prolong that of an accident.
+///
+/// It needs puts as well as deletions.
 public final class MassDeletionDetector implements HistoryVisitor {
-    /// If times are unknown, deletions more than this many revisions apart belong to separate
-    /// bursts.
-    private static final long REVISIONS_APART_MAX = 100;
-
     /// Beyond this much memory, the burst that has been quiet for longest ends.
     private static final long OPEN_BYTES_MAX = 32 << 20;
 
-    private static final Comparator<MassDeletion> BY_SIZE =
-            Comparator.comparingLong(MassDeletion::deletions)
+    /// Beyond this much memory, deletions wait for a shorter time.
+    private static final long WAITING_BYTES_MAX = 16 << 20;
+
+    private static final Comparator<MassDeletion> BY_IMPORTANCE =
+            Comparator.comparing((MassDeletion burst) -> !burst.routine())
+                    .thenComparingLong(MassDeletion::deletions)
                     .thenComparingLong(MassDeletion::firstRevision);
 
     private final Duration quiet;
     private final long deletionsMin;
     private final int burstsMax;
-    private final RoutineDeletions routine;
-    private final SequencedMap<Group, OpenBurst> open = new LinkedHashMap<>();
-    private final PriorityQueue<MassDeletion> found = new PriorityQueue<>(BY_SIZE);
+    private final int searchedLength;
+    private final boolean reportsAll;
+    private final RoutineDeletions durableRates;
+    private final RoutineDeletions transientRates;
+    private final Queue<TransientKeys.Deletion> waiting = new ArrayDeque<>();
+    private final SequencedMap<Slot, OpenBurst> open = new LinkedHashMap<>();
+    private final PriorityQueue<MassDeletion> found = new PriorityQueue<>(BY_IMPORTANCE);
     private final List<TimelinePart.Missing> missing = new ArrayList<>();
+    private TransientKeys transientKeys = new TransientKeys();
+    private @Nullable OpenBurst request;
+    private long waitingBytes;
     private long openBytes;
     private long omitted;
-    private long order;
 
+    /// Each slot has at most one open burst.
+    private record Slot(String group, boolean routine) {}
+
+    /// Creates a detector that searches all keys, and reports only the bursts that stand out.
+    ///
     /// @param quiet the time without a deletion in the group that ends a burst
     /// @param deletionsMin the minimum size of a reported burst
     /// @param burstsMax the number of largest bursts to keep; at least 1
     /// @param baseline the last revisions of the minutes from which to learn the steady rates, with
-    ///   0 for a minute without deletions; only later deletions that stand out are reported
-    public MassDeletionDetector(
-            Duration quiet, long deletionsMin, int burstsMax, List<Long> baseline) {
-        this.routine = new RoutineDeletions(baseline);
+    ///   0 for a minute without deletions; only later deletions are reported
+    public MassDeletionDetector(Duration quiet, long deletionsMin, int burstsMax, List<Long> baseline) {
+        this(quiet, deletionsMin, burstsMax, baseline, 0, false);
+    }
+
+    /// Returns a detector that reports routine bursts too.
+    ///
+    /// @param searched the keys whose changes it receives
+    public static MassDeletionDetector listing(KeyScope.Prefix searched, Duration quiet, long deletionsMin, int burstsMax) {
+        return new MassDeletionDetector(quiet, deletionsMin, burstsMax, List.of(), searched.bytes().length, true);
+    }
+
+    private MassDeletionDetector(Duration quiet, long deletionsMin, int burstsMax, List<Long> baseline, int searchedLength, boolean reportsAll) {
         this.quiet = quiet;
         this.deletionsMin = deletionsMin;
         this.burstsMax = burstsMax;
-    }
-
-    private static final class OpenBurst {
-        private final KeyEvent first;
-        private final long order;
-        private int common;
-        private KeyEvent last;
-        private long deletions = 1;
-
-        OpenBurst(KeyEvent first, long order) {
-            this.first = first;
-            this.order = order;
-            this.last = first;
-            this.common = first.key().length;
-        }
-
-        void add(KeyEvent next) {
-            int mismatch =
-                    Arrays.mismatch(first.key(), 0, common, next.key(), 0, next.key().length);
-            common = mismatch < 0 ? common : Math.min(common, mismatch);
-            last = next;
-            deletions++;
-        }
-
-        long bytes() {
-            return 600L + first.key().length + last.key().length;
-        }
-
-        /// Returns the common prefix of the keys, cut back to a slash.
-        private byte[] prefix(int group) {
-            int end = common;
-            if (deletions > 1) {
-                while (end > group && first.key()[end - 1] != '/') {
-                    end--;
-                }
-            }
-            return Arrays.copyOf(first.key(), end);
-        }
-
-        MassDeletion burst() {
-            return new MassDeletion(
-                    first.lineage(),
-                    prefix(PathDepth.NATURAL.group(first.key()).length),
-                    List.of(),
-                    false,
-                    PathDepth.isKubernetes(first.key()),
-                    deletions,
-                    first.revision(),
-                    last.revision(),
-                    first.timed() ? first.notAfter() : first.notBefore(),
-                    last.notAfter(),
-                    first.timed() && last.timed());
-        }
+        this.searchedLength = searchedLength;
+        this.reportsAll = reportsAll;
+        this.durableRates = new RoutineDeletions(baseline);
+        this.transientRates = new RoutineDeletions(baseline);
     }
 
     @Override
@@ -111,43 +89,85 @@ public final class MassDeletionDetector implements HistoryVisitor {
 
     @Override
     public void change(KeyEvent change) {
-        if (change.kind() != Kind.DELETED || routine.learn(change)) {
+        if (change.kind() != Kind.DELETED) {
+            transientKeys.put(change);
             return;
         }
-        var group = routine.group(change.key());
-        var burst = open.remove(group);
-        openBytes -= burst == null ? 0 : burst.bytes();
-        if (burst != null && follows(burst, change, group.perMinute())) {
-            burst.add(change);
-        } else {
-            if (burst != null) {
-                close(burst);
-            }
-            burst = new OpenBurst(change, order++);
+        while (!waiting.isEmpty() && (waitingBytes > WAITING_BYTES_MAX || waiting.element().isSettledAt(change))) {
+            addToRequest(waiting.remove());
         }
-        open.put(group, burst);
-        for (openBytes += burst.bytes(); openBytes > OPEN_BYTES_MAX; ) {
-            var quietest = open.pollFirstEntry().getValue();
-            openBytes -= quietest.bytes();
-            close(quietest);
+        waiting.add(transientKeys.deleted(change));
+        waitingBytes += bytes(change);
+    }
+
+    private static long bytes(KeyEvent deletion) {
+        return 300L + deletion.key().length;
+    }
+
+    private void addToRequest(TransientKeys.Deletion deletion) {
+        KeyEvent event = deletion.event();
+        waitingBytes -= bytes(event);
+        RoutineDeletions rates = deletion.isTransient() ? transientRates : durableRates;
+        if (rates.learn(event)) {
+            return;
+        }
+        if (request != null && request.lastRevision() != event.revision()) {
+            place(request);
+            request = null;
+        }
+        RoutineDeletions.Group group = rates.group(event.key());
+        if (request == null) {
+            request = new OpenBurst(event, group);
+        }
+        request.add(event, group, deletion.isTransient());
+    }
+
+    /// Adds a complete request to a burst, or begins a burst with it.
+    private void place(OpenBurst next) {
+        if (next.isLargeRequest()) {
+            closeOverlapping(next.groupPrefix());
+            report(next);
+            return;
+        }
+        var slot = new Slot(next.groupPrefix(), next.isRoutine());
+        OpenBurst burst = open.get(slot);
+        if (burst != null && burst.isContinuedBy(next, quiet)) {
+            openBytes -= burst.bytes();
+            burst.append(next);
+        } else {
+            close(slot);
+            burst = next;
+        }
+        open.remove(slot);
+        next.keys().below("").forEach(this::recordInOtherBursts);
+        open.put(slot, burst);
+        openBytes += burst.bytes();
+        while (openBytes > OPEN_BYTES_MAX) {
+            close(open.firstEntry().getKey());
         }
     }
 
-    private boolean follows(OpenBurst burst, KeyEvent next, int steady) {
-        var before = burst.last;
-        if (before.timed() && next.timed()) {
-            // A burst is twice as fast as the steady rate. While it is too small to be reported,
-            // its average counts, so that a short stall does not cut off its beginning.
-            long pause = before.notAfter().until(next.notAfter()).toMillis();
-            long average =
-                    burst.first.notAfter().until(next.notAfter()).toMillis() / burst.deletions;
-            return pause <= quiet.toMillis()
-                    && (burst.deletions < 2L * steady ? average : pause) * steady <= 30_000;
+    private void recordInOtherBursts(String path, long deletions) {
+        for (String group = path; ; group = KeySummary.parent(group)) {
+            for (Slot slot : List.of(new Slot(group, false), new Slot(group, true))) {
+                OpenBurst other = open.get(slot);
+                if (other != null) {
+                    openBytes -= other.bytes();
+                    other.addOther(path, deletions);
+                    openBytes += other.bytes();
+                }
+            }
+            if (group.isEmpty()) {
+                return;
+            }
         }
-        // In a very large revision, some changes arrive before their time is known.
-        return before.timed() == next.timed()
-                ? next.revision() - before.revision() <= REVISIONS_APART_MAX
-                : next.revision() == before.revision();
+    }
+
+    private void closeOverlapping(String group) {
+        open.keySet().stream()
+                .filter(slot -> slot.group().startsWith(group) || group.startsWith(slot.group()))
+                .toList()
+                .forEach(this::close);
     }
 
     @Override
@@ -157,33 +177,42 @@ public final class MassDeletionDetector implements HistoryVisitor {
     }
 
     private void closeAll() {
-        open.values().stream()
-                .sorted(Comparator.comparingLong(one -> one.order))
-                .forEach(this::close);
-        open.clear();
-        openBytes = 0;
+        while (!waiting.isEmpty()) {
+            addToRequest(waiting.remove());
+        }
+        if (request != null) {
+            place(request);
+            request = null;
+        }
+        closeOverlapping("");
+        transientKeys = new TransientKeys();
     }
 
-    private void close(OpenBurst ended) {
-        // Keys that share a lease expire together, so a minute's deletions can look like a burst.
-        if (ended.deletions < deletionsMin
-                || ended.deletions < 2L * routine.group(ended.first.key()).perMinute()) {
+    private void close(Slot slot) {
+        OpenBurst burst = open.remove(slot);
+        if (burst != null) {
+            openBytes -= burst.bytes();
+            report(burst);
+        }
+    }
+
+    private void report(OpenBurst ended) {
+        MassDeletion burst = ended.finish(searchedLength);
+        if (burst.deletions() < deletionsMin || !(reportsAll || ended.standsOut())) {
             return;
         }
-        found.add(ended.burst());
+        found.add(burst);
         if (found.size() > burstsMax) {
             found.remove();
             omitted++;
         }
     }
 
-    /// Returns the largest bursts in chronological order.
+    /// Returns the largest bursts in chronological order. Routine bursts are omitted first.
     public List<MassDeletion> found() {
         closeAll();
         return found.stream()
-                .sorted(
-                        Comparator.comparing(
-                                        MassDeletion::until, Comparator.<Instant>naturalOrder())
+                .sorted(Comparator.comparing(MassDeletion::until, Comparator.<Instant>naturalOrder())
                                 .thenComparingLong(MassDeletion::firstRevision))
                 .toList();
     }

@@ -26,7 +26,7 @@ final class RoutineDeletions {
     boolean learn(KeyEvent deletion) {
         int minute = (int) minuteEnds.stream().filter(end -> end < deletion.revision()).count();
         if (minute < minuteEnds.size()) {
-            countsAbove(counts.size() < PREFIXES_MAX ? path(deletion.key()) : "")[minute]++;
+            countsAbove(counts.size() < PREFIXES_MAX ? KeySummary.path(deletion.key()) : "")[minute]++;
         }
         return minute < minuteEnds.size();
     }
@@ -45,22 +45,18 @@ final class RoutineDeletions {
             }
         }
         int natural = PathDepth.NATURAL.group(key).length;
-        var prefix = path(key);
+        var prefix = KeySummary.path(key);
         while (prefix.length() > natural && !rates.containsKey(prefix)) {
-            prefix = parent(prefix);
+            prefix = KeySummary.parent(prefix);
         }
         return new Group(prefix, rates.getOrDefault(prefix, 0));
     }
 
-    private static String path(byte[] key) {
-        return new String(key, 0, Math.min(key.length, PathDepth.BYTES_MAX), ISO_8859_1);
-    }
+
 
     private int[] countsAbove(String path) {
-        return counts.computeIfAbsent(parent(path), _ -> new int[minuteEnds.size()]);
+        return counts.computeIfAbsent(KeySummary.parent(path), _ -> new int[minuteEnds.size()]);
     }
 
-    private static String parent(String path) {
-        return path.substring(0, path.lastIndexOf('/', path.length() - 2) + 1);
-    }
+
 }

@@ -164,13 +164,12 @@ class MassDeletionDetectorTest {
     @Test
     void stallDoesNotCutOffTheBeginningOfABurst() {
         var found =
-                afterBaseline(second ->
-                        deleteAtOnce(
-                                second,
-                                second == 270 ? 50 : second == 273 ? 400 : 1,
-                                i -> "/app/orders/" + i));
+                afterBaseline(second -> {
+ int keys = second == 270 ? 50 : second == 273 ? 400 : 1;
+ for (int i = 0; i < keys; i++) { delete(second * 1000L + i, second, "/app/orders/" + i); }
+});
 
-        assertThat(found).containsExactly("452 /app/orders/ 270000..273000 3000 ms");
+        assertThat(found).containsExactly("452 /app/orders/ 270000..273399 3000 ms");
     }
 
     @Test
@@ -186,13 +185,13 @@ class MassDeletionDetectorTest {
     }
 
     @Test
-    void keysWithoutASlashHaveNoPrefix() {
+    void keysWithoutASlashHaveTheirCommonPrefix() {
         delete(5, 1, "alpha");
         delete(6, 1, "alps");
 
         assertThat(bursts.found())
                 .extracting(MassDeletionDetectorTest::text)
-                .containsExactly("2  5..6 0 ms");
+                .containsExactly("2 alp 5..6 0 ms");
     }
 
     @Test

@@ -55,7 +55,7 @@ public final class KeyHistoryService {
             List<String> options,
             ProgressListener progress)
             throws IOException, InterruptedException {
-        var timeline = search(query.deletions(), detector, progress);
+        var timeline = search(query, detector, progress);
         var clusterExists = history.cluster().exists();
         var onServers = history.cluster().spec().filter(ClusterSpec::onServers).isPresent();
         var severalLineages = timeline.lineageHistories().size() > 1;

@@ -1,0 +1,124 @@
+package dev.quorate.backup.inspect;
+
+import java.time.Instant;
+
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// Recognizes keys that keep coming and going, such as locks and queue items.
+///
+/// Keys that differ only in their numbers are a family. A key is transient if it was short-lived,
+/// and its family has had several generations: one key was deleted, and another was then created
+/// and deleted. A script that deletes keys which were just written removes only one generation.
+final class TransientKeys {
+    private static final Duration LIFETIME_MAX = Duration.ofMinutes(1);
+
+    /// Replaces [#LIFETIME_MAX] if times are unknown.
+    private static final long LIFETIME_REVISIONS_MAX = 1_000;
+
+    private static final int GENERATIONS_MIN = 3;
+    private static final int ENTRIES_MAX = 30_000;
+
+    /// A counter, or a hexadecimal ID such as the lease in the key of an etcd lock.
+    private static final Pattern NUMBER = Pattern.compile("[a-f]*+[0-9][0-9a-f]*+");
+
+    private final SequencedMap<String, Stamp> creations = new LinkedHashMap<>();
+    private final SequencedMap<String, Family> families = new LinkedHashMap<>();
+    private @Nullable Stamp start;
+
+    /// The position of a change, without its key, which can have a megabyte.
+    private record Stamp(long revision, Instant time, boolean exact) {
+        Stamp(KeyEvent change) {
+            this(change.revision(), change.notAfter(), change.hasExactTime());
+        }
+
+        boolean isShortlyBefore(Stamp later) {
+            return exact && later.exact
+                    ? !time.plus(LIFETIME_MAX).isBefore(later.time)
+                    : later.revision - revision <= LIFETIME_REVISIONS_MAX;
+        }
+    }
+
+    private static final class Family {
+        private Stamp lastDeletion;
+        private long generationEnd;
+        private long generations = 1;
+
+        Family(Stamp deletion) {
+            lastDeletion = deletion;
+            generationEnd = deletion.revision();
+        }
+    }
+
+    /// A deletion whose key later changes may still show to be transient.
+    static final class Deletion {
+        private final KeyEvent event;
+        private final Family family;
+        private final boolean shortLived;
+
+        private Deletion(KeyEvent event, Family family, boolean shortLived) {
+            this.event = event;
+            this.family = family;
+            this.shortLived = shortLived;
+        }
+
+        KeyEvent event() {
+            return event;
+        }
+
+        boolean isTransient() {
+            return shortLived && family.generations >= GENERATIONS_MIN;
+        }
+
+        /// Returns whether enough time has passed for [#isTransient] to know the key's successors.
+        boolean isSettledAt(KeyEvent later) {
+            return !new Stamp(event).isShortlyBefore(new Stamp(later));
+        }
+    }
+
+    void put(KeyEvent put) {
+        Stamp now = advanceTo(put);
+        if (put.kind() == KeyEvent.Kind.CREATED) {
+            creations.putLast(KeySummary.path(put.key()), now);
+        }
+    }
+
+    Deletion deleted(KeyEvent deletion) {
+        Stamp now = advanceTo(deletion);
+        String key = KeySummary.path(deletion.key());
+        Stamp created = creations.remove(key);
+        String name = NUMBER.matcher(key).replaceAll("0");
+        Family family = families.computeIfAbsent(name, _ -> new Family(now));
+        families.putLast(name, family);
+        family.lastDeletion = now;
+        if (created != null && created.revision() > family.generationEnd) {
+            family.generations++;
+            family.generationEnd = now.revision();
+        }
+        // A key may have been created just before the searched range.
+        boolean ageUnknown = start != null && start.isShortlyBefore(now);
+        return new Deletion(deletion, family, created != null || ageUnknown);
+    }
+
+    private Stamp advanceTo(KeyEvent change) {
+        var now = new Stamp(change);
+        if (start == null) {
+            start = now;
+        }
+        expire(creations, created -> created, now);
+        expire(families, family -> family.lastDeletion, now);
+        return now;
+    }
+
+    private static <T> void expire(SequencedMap<String, T> oldestFirst, Function<T, Stamp> stamp, Stamp now) {
+        while (!oldestFirst.isEmpty()
+                && (oldestFirst.size() > ENTRIES_MAX
+                        || !stamp.apply(oldestFirst.firstEntry().getValue()).isShortlyBefore(now))) {
+            oldestFirst.pollFirstEntry();
+        }
+    }
+}
