@@ -33,8 +33,9 @@ class DemoIT {
                 .containsSubsequence(
                         "3 members are running",
                         "The daemon replaced demo-",
-                        "the deletion began at revision",
-                        "All 3 deleted keys are back in the running cluster",
+                        "It overwrote 1 key, deleted 2 and created 1",
+                        "$ quorate revert -c demo --prefix config/ --revisions ",
+                        "the junk is gone, and the later write is kept",
                         "$ quorate restore run -c demo --latest");
         var written =
                 Pattern.compile("stopped after (\\d{3,}) acknowledged writes").matcher(output);

@@ -395,10 +395,8 @@ class RestoreIT {
                             "$ quorate cluster create",
                             "$ quorate backup now",
                             "The daemon replaced demo-",
-                            "$ quorate backup log -c demo --deleted config/",
-                            "the deletion began at revision",
-                            "$ quorate restore keys -c demo --prefix config/ --to-revision",
-                            "All 3 deleted keys are back",
+                            "$ quorate revert -c demo --prefix config/ --revisions ",
+                            "the junk is gone",
                             "$ quorate restore run -c demo --latest");
         }
     }

@@ -54,10 +54,10 @@ import java.util.stream.Collectors;
         description = {
             "Run a demo of automatic repair and point-in-time restore",
             "Creates a three-member etcd cluster in a temporary directory and writes to it"
-                + " continuously. Then kills the leader and deletes its data, deletes keys and"
-                + " restores them, loses the whole cluster, and restores it to the latest point."
-                + " Takes about a minute and removes everything afterward. Your own clusters are"
-                + " not affected. In S3 or Azure, the backups are encrypted with a temporary key."
+                + " continuously. Then kills the leader and deletes its data, runs a bad script and"
+                + " reverts it, loses the whole cluster, and restores it to the latest point. Takes"
+                + " about a minute and removes everything afterward. Your own clusters are not"
+                + " affected. In S3 or Azure, the backups are encrypted with a temporary key."
         },
         footer = {
             "  quorate demo",
@@ -68,8 +68,6 @@ public final class DemoCommand extends BaseCommand {
     private static final int WRITES_BEFORE_BACKUP = 300;
     private static final int CUSTOMERS = 600;
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
-    private static final List<String> CONFIG_KEYS =
-            List.of("config/database", "config/features", "config/routes");
 
     @Option(
             names = "--keep",
@@ -193,7 +191,7 @@ public final class DemoCommand extends BaseCommand {
                         "  The longest pause between two writes was "
                                 + Text.duration(writer.longestGap()));
                 shell.show("member list -c demo");
-                undoDelete(shell, cluster);
+                revertBadScript(shell, cluster);
                 shell.heading("5. Lose the whole cluster");
                 writer.close();
                 var acknowledged = writer.acknowledged();
@@ -267,30 +265,14 @@ public final class DemoCommand extends BaseCommand {
                                 Text.duration(cluster.spec().replacement().dataLost())));
     }
 
-    private static void undoDelete(DemoShell shell, ManagedCluster cluster)
+    private static void revertBadScript(DemoShell shell, ManagedCluster cluster)
             throws IOException, InterruptedException, EtcdException {
-        shell.heading("4. Delete keys by mistake, find the deletion, and undo it");
+        shell.heading("4. Run a bad script, and revert only its changes");
         try (var client = client(cluster, TIMEOUT)) {
-            shell.command("etcdctl put config/...  # " + Text.count(CONFIG_KEYS.size(), "key"));
-            for (var key : CONFIG_KEYS) {
-                client.put(key, DemoWriter.value(key));
-            }
-            shell.command("etcdctl del config/...");
-            for (var key : CONFIG_KEYS) {
-                client.delete(key);
-            }
+            var accident = new DemoAccident(shell, client);
+            String revisions = accident.runBadScript();
             awaitArchived(cluster, client.put("demo/marker", new byte[0]));
-            var deletion = shell.json("backup log -c demo --deleted config/").get("items").get(0);
-            shell.result(
-                    "The archive shows that the deletion began at revision %d"
-                            .formatted(deletion.get("firstRevision").asLong()));
-            shell.run(
-                    "restore keys -c demo --prefix config/ --to-revision %d --into demo --yes"
-                            .formatted(deletion.get("revisionBefore").asLong()));
-            requireKeys(client, "config/", CONFIG_KEYS);
-            shell.result(
-                    "All %d deleted keys are back in the running cluster"
-                            .formatted(CONFIG_KEYS.size()));
+            accident.revert(revisions);
         }
     }
 
