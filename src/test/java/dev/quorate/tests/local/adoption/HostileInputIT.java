@@ -157,7 +157,7 @@ class HostileInputIT {
 
         assertThat(found.json().path("items")).hasSize(2);
         for (var command :
-                found.json().findValues("restoreKeys").stream().map(RemedyJson::text).toList()) {
+                found.json().findValues("revert").stream().map(RemedyJson::text).toList()) {
             assertThat(command).hasLineCount(1);
             shell(command + " --yes");
         }

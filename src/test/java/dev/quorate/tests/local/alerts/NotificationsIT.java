@@ -329,12 +329,14 @@ class NotificationsIT {
         assertThat(alert.at("/annotations/summary").asString())
                 .contains("120 keys were deleted", "from revision 3 on");
         assertThat(alert.toString()).doesNotContain("orders");
-        String command =
-                alert.at("/annotations/description").asString().lines().findFirst().orElseThrow();
-        var found =
-                quorate.succeed(command.replace("Run: quorate ", "").replace("''", "").split(" "));
-        assertThat(found.out() + found.err())
-                .contains("/orders/", "quorate restore keys", "--to-revision 2");
+        List<String> advice = alert.at("/annotations/description").asString().lines().toList();
+        var found = quorate.succeed(arguments(advice.getFirst()));
+        assertThat(found.err())
+                .contains("quorate revert -c prod --deleted /orders/ --revisions 3  #");
+        var preview = quorate.succeed(arguments(advice.getLast()));
+        assertThat(advice.getLast())
+                .isEqualTo("quorate revert -c prod --deleted '' --revisions 3-3 --dry-run");
+        assertThat(preview.out() + preview.err()).contains("/orders/", "120");
         assertThat(quorate.run("cluster", "status", "-c", "prod").out()).contains("HEALTHY");
 
         daemon.kill();
@@ -469,5 +471,9 @@ class NotificationsIT {
 
     private void configure(String yaml, Object... values) throws IOException {
         Files.writeString(quorate.stateRoot().resolve("daemon.yaml"), yaml.formatted(values));
+    }
+
+    private static String[] arguments(String advice) {
+        return advice.replaceFirst(".*quorate ", "").replace("''", "").split(" ");
     }
 }

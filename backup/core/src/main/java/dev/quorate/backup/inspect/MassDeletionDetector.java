@@ -2,6 +2,9 @@ package dev.quorate.backup.inspect;
 
 import dev.quorate.backup.inspect.KeyEvent.Kind;
 import dev.quorate.backup.inspect.Timeline.LineageHistory;
+
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -12,7 +15,6 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.SequencedMap;
-import org.jspecify.annotations.Nullable;
 
 /// Groups deletions into bursts, each of which one revert undoes without reviving other keys.
 ///
@@ -61,18 +63,27 @@ public final class MassDeletionDetector implements HistoryVisitor {
     /// @param burstsMax the number of largest bursts to keep; at least 1
     /// @param baseline the last revisions of the minutes from which to learn the steady rates, with
     ///   0 for a minute without deletions; only later deletions are reported
-    public MassDeletionDetector(Duration quiet, long deletionsMin, int burstsMax, List<Long> baseline) {
+    public MassDeletionDetector(
+            Duration quiet, long deletionsMin, int burstsMax, List<Long> baseline) {
         this(quiet, deletionsMin, burstsMax, baseline, 0, false);
     }
 
     /// Returns a detector that reports routine bursts too.
     ///
     /// @param searched the keys whose changes it receives
-    public static MassDeletionDetector listing(KeyScope.Prefix searched, Duration quiet, long deletionsMin, int burstsMax) {
-        return new MassDeletionDetector(quiet, deletionsMin, burstsMax, List.of(), searched.bytes().length, true);
+    public static MassDeletionDetector listing(
+            KeyScope.Prefix searched, Duration quiet, long deletionsMin, int burstsMax) {
+        return new MassDeletionDetector(
+                quiet, deletionsMin, burstsMax, List.of(), searched.bytes().length, true);
     }
 
-    private MassDeletionDetector(Duration quiet, long deletionsMin, int burstsMax, List<Long> baseline, int searchedLength, boolean reportsAll) {
+    private MassDeletionDetector(
+            Duration quiet,
+            long deletionsMin,
+            int burstsMax,
+            List<Long> baseline,
+            int searchedLength,
+            boolean reportsAll) {
         this.quiet = quiet;
         this.deletionsMin = deletionsMin;
         this.burstsMax = burstsMax;
@@ -93,7 +104,8 @@ public final class MassDeletionDetector implements HistoryVisitor {
             transientKeys.put(change);
             return;
         }
-        while (!waiting.isEmpty() && (waitingBytes > WAITING_BYTES_MAX || waiting.element().isSettledAt(change))) {
+        while (!waiting.isEmpty()
+                && (waitingBytes > WAITING_BYTES_MAX || waiting.element().isSettledAt(change))) {
             addToRequest(waiting.remove());
         }
         waiting.add(transientKeys.deleted(change));
@@ -148,7 +160,7 @@ public final class MassDeletionDetector implements HistoryVisitor {
     }
 
     private void recordInOtherBursts(String path, long deletions) {
-        for (String group = path; ; group = KeySummary.parent(group)) {
+        for (String group = path; ; group = DeletionCounts.parent(group)) {
             for (Slot slot : List.of(new Slot(group, false), new Slot(group, true))) {
                 OpenBurst other = open.get(slot);
                 if (other != null) {
@@ -212,7 +224,9 @@ public final class MassDeletionDetector implements HistoryVisitor {
     public List<MassDeletion> found() {
         closeAll();
         return found.stream()
-                .sorted(Comparator.comparing(MassDeletion::until, Comparator.<Instant>naturalOrder())
+                .sorted(
+                        Comparator.comparing(
+                                        MassDeletion::until, Comparator.<Instant>naturalOrder())
                                 .thenComparingLong(MassDeletion::firstRevision))
                 .toList();
     }

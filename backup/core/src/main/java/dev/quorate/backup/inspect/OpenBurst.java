@@ -1,11 +1,10 @@
 package dev.quorate.backup.inspect;
 
-import java.time.Duration;
-
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.quorate.backup.inspect.RoutineDeletions.Group;
-import java.util.ArrayList;
+
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -26,10 +25,10 @@ final class OpenBurst {
     /// bursts.
     private static final long REVISIONS_APART_MAX = 100;
 
-    private final KeySummary keys = new KeySummary();
-    private final KeySummary others = new KeySummary();
+    private final DeletionCounts keys = new DeletionCounts();
+    private final DeletionCounts others = new DeletionCounts();
     private final Map<Group, Long> steadyDeletions = new HashMap<>();
-    private KeySummary othersSinceLast = new KeySummary();
+    private DeletionCounts othersSinceLast = new DeletionCounts();
     private KeyEvent first;
     private KeyEvent last;
     private Group group;
@@ -56,7 +55,7 @@ final class OpenBurst {
         last = deletion;
         deletions++;
         requestDeletions++;
-        keys.add(KeySummary.path(deletion.key()), 1);
+        keys.add(DeletionCounts.path(deletion.key()), 1);
         allTransient &= isTransient;
         kubernetes |= PathDepth.isKubernetes(deletion.key());
         if (itsGroup.perMinute() > 0) {
@@ -65,7 +64,7 @@ final class OpenBurst {
             anyUnsteady = true;
         }
         if (!itsGroup.equals(group)) {
-            String shared = KeySummary.commonPrefix(group.prefix(), itsGroup.prefix());
+            String shared = DeletionCounts.commonPrefix(group.prefix(), itsGroup.prefix());
             group = new Group(shared.substring(0, shared.lastIndexOf('/') + 1), 0);
         }
     }
@@ -79,9 +78,10 @@ final class OpenBurst {
         oneKey &= request.oneKey;
         kubernetes |= request.kubernetes;
         anyUnsteady |= request.anyUnsteady;
-        request.steadyDeletions.forEach((steady, count) -> steadyDeletions.merge(steady, count, Long::sum));
+        request.steadyDeletions.forEach(
+                (steady, count) -> steadyDeletions.merge(steady, count, Long::sum));
         others.addAll(othersSinceLast);
-        othersSinceLast = new KeySummary();
+        othersSinceLast = new DeletionCounts();
     }
 
     private void widenTo(byte[] key, int length) {
@@ -105,14 +105,16 @@ final class OpenBurst {
         }
         KeyEvent next = request.last;
         if (!last.timed() || !next.timed()) {
-            return last.timed() == next.timed() && next.revision() - last.revision() <= REVISIONS_APART_MAX;
+            return last.timed() == next.timed()
+                    && next.revision() - last.revision() <= REVISIONS_APART_MAX;
         }
         // A burst is twice as fast as the steady rate. While it is too small to be reported, its
         // average counts, so that a short stall does not cut off its beginning.
         long steady = group.perMinute();
         long pause = last.notAfter().until(next.notAfter()).toMillis();
         long average = first.notAfter().until(next.notAfter()).toMillis() / deletions;
-        return pause <= quiet.toMillis() && (deletions < 2 * steady ? average : pause) * steady <= 30_000;
+        return pause <= quiet.toMillis()
+                && (deletions < 2 * steady ? average : pause) * steady <= 30_000;
     }
 
     /// Returns the prefix that all requests of the burst share.
@@ -120,7 +122,7 @@ final class OpenBurst {
         return group.prefix();
     }
 
-    KeySummary keys() {
+    DeletionCounts keys() {
         return keys;
     }
 
@@ -142,11 +144,18 @@ final class OpenBurst {
     boolean standsOut() {
         return !isRoutine()
                 && (anyUnsteady
-                        || steadyDeletions.entrySet().stream().anyMatch(each -> each.getValue() >= 2L * each.getKey().perMinute()));
+                        || steadyDeletions.entrySet().stream()
+                                .anyMatch(
+                                        each -> each.getValue() >= 2L * each.getKey().perMinute()));
     }
 
     long bytes() {
-        return 1000L + first.key().length + last.key().length + keys.bytes() + others.bytes() + othersSinceLast.bytes();
+        return 1000L
+                + first.key().length
+                + last.key().length
+                + keys.bytes()
+                + others.bytes()
+                + othersSinceLast.bytes();
     }
 
     /// Describes the burst. Other deletions that no prefix can exclude become part of it.
@@ -154,14 +163,16 @@ final class OpenBurst {
     /// @param searched the length of the prefix outside which deletions are unknown
     MassDeletion finish(int searched) {
         byte[] prefix = prefix(searched);
-        String path = KeySummary.path(prefix);
+        String path = DeletionCounts.path(prefix);
         List<Exclusion> exclusions = exclusions(path);
         long selected = others.below(path).values().stream().mapToLong(Long::longValue).sum();
         long excluded = exclusions.stream().mapToLong(Exclusion::deletions).sum();
         return new MassDeletion(
                 first.lineage(),
                 prefix,
-                exclusions.stream().map(each -> new KeyScope.Prefix(each.prefix().getBytes(ISO_8859_1))).toList(),
+                exclusions.stream()
+                        .map(each -> new KeyScope.Prefix(each.prefix().getBytes(ISO_8859_1)))
+                        .toList(),
                 isRoutine(),
                 kubernetes,
                 deletions + selected - excluded,
@@ -184,7 +195,8 @@ final class OpenBurst {
 
     private record Exclusion(String prefix, long deletions) {
         Exclusion plus(Exclusion other) {
-            return new Exclusion(KeySummary.commonPrefix(prefix, other.prefix), deletions + other.deletions);
+            return new Exclusion(
+                    DeletionCounts.commonPrefix(prefix, other.prefix), deletions + other.deletions);
         }
 
         /// Cuts the prefix back to its first slash that leaves at least this length.
@@ -197,14 +209,18 @@ final class OpenBurst {
     /// Groups the other deletions by their shortest prefix that none of the burst's keys has.
     private List<Exclusion> exclusions(String prefix) {
         var byShortest = new TreeMap<String, Exclusion>();
-        others.below(prefix).forEach((path, count) -> {
-            for (int end = prefix.length() + 1; end <= path.length(); end++) {
-                if (!keys.mayHaveBelow(path.substring(0, end))) {
-                    byShortest.merge(path.substring(0, end), new Exclusion(path, count), Exclusion::plus);
-                    break;
-                }
-            }
-        });
+        others.below(prefix)
+                .forEach((path, count) -> {
+                    for (int end = prefix.length() + 1; end <= path.length(); end++) {
+                        if (!keys.mayHaveBelow(path.substring(0, end))) {
+                            byShortest.merge(
+                                    path.substring(0, end),
+                                    new Exclusion(path, count),
+                                    Exclusion::plus);
+                            break;
+                        }
+                    }
+                });
         return byShortest.entrySet().stream()
                 .map(each -> each.getValue().widened(each.getKey().length()))
                 .sorted(Comparator.comparingLong(Exclusion::deletions).reversed())

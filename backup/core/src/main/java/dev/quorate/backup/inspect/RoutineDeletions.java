@@ -1,7 +1,5 @@
 package dev.quorate.backup.inspect;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
@@ -26,7 +24,8 @@ final class RoutineDeletions {
     boolean learn(KeyEvent deletion) {
         int minute = (int) minuteEnds.stream().filter(end -> end < deletion.revision()).count();
         if (minute < minuteEnds.size()) {
-            countsAbove(counts.size() < PREFIXES_MAX ? KeySummary.path(deletion.key()) : "")[minute]++;
+            countsAbove(counts.size() < PREFIXES_MAX ? DeletionCounts.path(deletion.key()) : "")[
+                    minute]++;
         }
         return minute < minuteEnds.size();
     }
@@ -45,18 +44,14 @@ final class RoutineDeletions {
             }
         }
         int natural = PathDepth.NATURAL.group(key).length;
-        var prefix = KeySummary.path(key);
+        var prefix = DeletionCounts.path(key);
         while (prefix.length() > natural && !rates.containsKey(prefix)) {
-            prefix = KeySummary.parent(prefix);
+            prefix = DeletionCounts.parent(prefix);
         }
         return new Group(prefix, rates.getOrDefault(prefix, 0));
     }
 
-
-
     private int[] countsAbove(String path) {
-        return counts.computeIfAbsent(KeySummary.parent(path), _ -> new int[minuteEnds.size()]);
+        return counts.computeIfAbsent(DeletionCounts.parent(path), _ -> new int[minuteEnds.size()]);
     }
-
-
 }

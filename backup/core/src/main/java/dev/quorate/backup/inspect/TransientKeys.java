@@ -1,13 +1,13 @@
 package dev.quorate.backup.inspect;
 
-import java.time.Instant;
+import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 import java.util.function.Function;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /// Recognizes keys that keep coming and going, such as locks and queue items.
 ///
@@ -37,9 +37,10 @@ final class TransientKeys {
         }
 
         boolean isShortlyBefore(Stamp later) {
-            return exact && later.exact
-                    ? !time.plus(LIFETIME_MAX).isBefore(later.time)
-                    : later.revision - revision <= LIFETIME_REVISIONS_MAX;
+            if (exact && later.exact) {
+                return !time.plus(LIFETIME_MAX).isBefore(later.time);
+            }
+            return later.revision - revision <= LIFETIME_REVISIONS_MAX;
         }
     }
 
@@ -83,13 +84,13 @@ final class TransientKeys {
     void put(KeyEvent put) {
         Stamp now = advanceTo(put);
         if (put.kind() == KeyEvent.Kind.CREATED) {
-            creations.putLast(KeySummary.path(put.key()), now);
+            creations.putLast(DeletionCounts.path(put.key()), now);
         }
     }
 
     Deletion deleted(KeyEvent deletion) {
         Stamp now = advanceTo(deletion);
-        String key = KeySummary.path(deletion.key());
+        String key = DeletionCounts.path(deletion.key());
         Stamp created = creations.remove(key);
         String name = NUMBER.matcher(key).replaceAll("0");
         Family family = families.computeIfAbsent(name, _ -> new Family(now));
@@ -114,10 +115,12 @@ final class TransientKeys {
         return now;
     }
 
-    private static <T> void expire(SequencedMap<String, T> oldestFirst, Function<T, Stamp> stamp, Stamp now) {
+    private static <T> void expire(
+            SequencedMap<String, T> oldestFirst, Function<T, Stamp> stamp, Stamp now) {
         while (!oldestFirst.isEmpty()
                 && (oldestFirst.size() > ENTRIES_MAX
-                        || !stamp.apply(oldestFirst.firstEntry().getValue()).isShortlyBefore(now))) {
+                        || !stamp.apply(oldestFirst.firstEntry().getValue())
+                                .isShortlyBefore(now))) {
             oldestFirst.pollFirstEntry();
         }
     }

@@ -1,14 +1,13 @@
 package dev.quorate.backup.inspect;
 
-import org.junit.jupiter.api.Test;
-
-import org.junit.jupiter.params.provider.CsvSource;
-
-import org.junit.jupiter.params.ParameterizedTest;
-
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -16,6 +15,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 
@@ -27,19 +27,36 @@ class DeletionUndoTest {
     private Instant now = TestArchive.NOON;
 
     private void record(KeyEvent.Kind kind, String key, String value) {
-        history.add(new KeyEvent(TestArchive.LINEAGE, revision, 0, kind, key.getBytes(UTF_8), value.getBytes(UTF_8), 0, 0, 0, 0, now, now, true));
+        history.add(
+                new KeyEvent(
+                        TestArchive.LINEAGE,
+                        revision,
+                        0,
+                        kind,
+                        key.getBytes(UTF_8),
+                        value.getBytes(UTF_8),
+                        0,
+                        0,
+                        0,
+                        0,
+                        now,
+                        now,
+                        true));
     }
 
     private void put(String key, String value) {
         revision++;
-        record(keys.put(key, value) == null ? KeyEvent.Kind.CREATED : KeyEvent.Kind.CHANGED, key, value);
+        record(
+                keys.put(key, value) == null ? KeyEvent.Kind.CREATED : KeyEvent.Kind.CHANGED,
+                key,
+                value);
     }
 
     /// Deletes in one request. Unlike those of etcd, the events have the last values.
     private void delete(String... deleted) {
         revision++;
         for (String key : deleted) {
-            record(KeyEvent.Kind.DELETED, key, keys.remove(key));
+            record(KeyEvent.Kind.DELETED, key, Objects.requireNonNull(keys.remove(key)));
         }
     }
 
@@ -82,7 +99,11 @@ class DeletionUndoTest {
     private Map<String, String> revived(MassDeletion burst) {
         assertThat(selected(burst)).hasSize((int) burst.deletions());
         var values = new TreeMap<String, String>();
-        selected(burst).forEach(change -> values.put(new String(change.key(), UTF_8), new String(change.value(), UTF_8)));
+        selected(burst)
+                .forEach(change ->
+                        values.put(
+                                new String(change.key(), UTF_8),
+                                new String(change.value(), UTF_8)));
         return values;
     }
 
@@ -121,8 +142,10 @@ class DeletionUndoTest {
         deletePrefix("/app/");
         takeAndRelease("/app/later");
 
-        assertThat(search("")).extracting(this::revived)
-                .containsExactly(Map.of(unrelated, "unwanted"), before, Map.of("/app/later", "held"));
+        assertThat(search(""))
+                .extracting(this::revived)
+                .containsExactly(
+                        Map.of(unrelated, "unwanted"), before, Map.of("/app/later", "held"));
     }
 
     @Test
@@ -137,8 +160,11 @@ class DeletionUndoTest {
         put("/app/d", "new");
         delete("/app/d");
 
-        assertThat(search("/app/")).extracting(this::revived)
-                .containsExactly(Map.of("/app/a", "old", "/app/b", "new"), Map.of("/app/c", "new", "/app/d", "new"));
+        assertThat(search("/app/"))
+                .extracting(this::revived)
+                .containsExactly(
+                        Map.of("/app/a", "old", "/app/b", "new"),
+                        Map.of("/app/c", "new", "/app/d", "new"));
     }
 
     @ParameterizedTest
@@ -159,7 +185,12 @@ class DeletionUndoTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"/app/lock, /app/lock", "/app/queue/%d, /app/queue/", "/app/locks/694d7f%x/owner, /app/locks/", "/app/job-%d, /app/job-"})
+    @CsvSource({
+        "/app/lock, /app/lock",
+        "/app/queue/%d, /app/queue/",
+        "/app/locks/694d7f%x/owner, /app/locks/",
+        "/app/job-%d, /app/job-"
+    })
     void keysThatComeAndGoNeitherProlongNorJoinABurst(String routine, String excluded) {
         for (int i = 0; i < 3000; i++) {
             put((i % 2 == 0 ? "/app/orders/" : "/app/users/") + i, "value");
@@ -177,7 +208,8 @@ class DeletionUndoTest {
 
         assertThat(revived(burst)).isEqualTo(before);
         assertThat(Duration.between(burst.from(), burst.until())).hasSeconds(29);
-        assertThat(burst.selection().arguments()).containsExactly("--deleted", "/app/", "--exclude", excluded);
+        assertThat(burst.selection().arguments())
+                .containsExactly("--deleted", "/app/", "--exclude", excluded);
     }
 
     @Test
@@ -226,7 +258,9 @@ class DeletionUndoTest {
         deletePrefix("/app/1/");
         deletePrefix("/app/2/");
 
-        assertThat(search("")).extracting(burst -> burst.revisions().count()).containsExactly(5L, 1L, 1L);
+        assertThat(search(""))
+                .extracting(burst -> burst.revisions().count())
+                .containsExactly(5L, 1L, 1L);
     }
 
     @Test
@@ -234,7 +268,8 @@ class DeletionUndoTest {
         List.of("/app/order-1", "/app/other", "/app/order-2").forEach(key -> put(key, "value"));
         deletePrefix("/app/");
 
-        assertThat(revived(onlyAccident("/app/order"))).containsExactly(entry("/app/order-1", "value"), entry("/app/order-2", "value"));
+        assertThat(revived(onlyAccident("/app/order")))
+                .containsExactly(entry("/app/order-1", "value"), entry("/app/order-2", "value"));
     }
 
     @Test

@@ -165,9 +165,11 @@ class MassDeletionDetectorTest {
     void stallDoesNotCutOffTheBeginningOfABurst() {
         var found =
                 afterBaseline(second -> {
- int keys = second == 270 ? 50 : second == 273 ? 400 : 1;
- for (int i = 0; i < keys; i++) { delete(second * 1000L + i, second, "/app/orders/" + i); }
-});
+                    int keys = second == 270 ? 50 : second == 273 ? 400 : 1;
+                    for (int i = 0; i < keys; i++) {
+                        delete(second * 1000L + i, second, "/app/orders/" + i);
+                    }
+                });
 
         assertThat(found).containsExactly("452 /app/orders/ 270000..273399 3000 ms");
     }
@@ -209,5 +211,16 @@ class MassDeletionDetectorTest {
         assertThat(bursts.found())
                 .extracting(MassDeletionDetectorTest::text)
                 .containsExactly("200 /app/ 11..409 0 ms");
+    }
+
+    @Test
+    void countsAMillionSingleDeletionsAsOneBurst() {
+        for (int i = 0; i < 1_000_000; i++) {
+            delete(10 + i, i / 1000.0, "/app/orders/" + i);
+        }
+
+        assertThat(bursts.found())
+                .extracting(MassDeletionDetectorTest::text)
+                .containsExactly("1000000 /app/orders/ 10..1000009 999999 ms");
     }
 }

@@ -3,6 +3,7 @@ package dev.quorate.app.backup;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.LiveContent;
 import dev.quorate.backup.history.LiveRevision;
+import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.SpoolState;
@@ -17,6 +18,7 @@ import dev.quorate.manager.state.ClusterRecord.State;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 
 /// Answers what a reader of a [TrustedHistory] may ask about its cluster, which may be running,
@@ -73,6 +75,21 @@ public final class BackedUpCluster {
     private boolean active() throws IOException {
         return scope.cluster().isPresent()
                 && scope.cluster().get().record().state() == State.ACTIVE;
+    }
+
+    /// Returns the lineage of the timeline that the running cluster continues, if there is one.
+    Optional<LineageId> liveLineage(Timeline timeline) throws IOException {
+        List<LineageId> lineages =
+                timeline.lineageHistories().stream().map(Timeline.LineageHistory::lineage).toList();
+        if (!active() || lineages.isEmpty()) {
+            return Optional.empty();
+        }
+        // A timeline lacks the lineage of a restore until that has a change.
+        Optional<LineageId> own = scope.ownLineage();
+        if (own.isPresent() && !lineages.contains(own.get())) {
+            return Optional.empty();
+        }
+        return Optional.of(lineages.getLast());
     }
 
     /// Waits for a running archiver to store the cluster's present revision, and returns that.

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.HistoryVisitor;
@@ -57,6 +58,7 @@ public final class KeyHistoryService {
             throws IOException, InterruptedException {
         var timeline = search(query, detector, progress);
         var clusterExists = history.cluster().exists();
+        Optional<LineageId> live = history.cluster().liveLineage(timeline);
         var onServers = history.cluster().spec().filter(ClusterSpec::onServers).isPresent();
         var severalLineages = timeline.lineageHistories().size() > 1;
         return new Deletions(
@@ -66,12 +68,7 @@ public final class KeyHistoryService {
                                         burst,
                                         history.name(),
                                         clusterExists,
-                                        clusterExists
-                                                && burst.lineage()
-                                                        .equals(
-                                                                timeline.lineageHistories()
-                                                                        .getLast()
-                                                                        .lineage()),
+                                        live.equals(Optional.of(burst.lineage())),
                                         onServers,
                                         severalLineages,
                                         options))

@@ -26,7 +26,8 @@ final class DeletionSearch {
             required = true,
             converter = KeyBytes.Option.class,
             description =
-                    "Show only deletions below this prefix, in bursts, with the command that" + " undoes them. Use '' for all keys, \\xNN for a byte.")
+                    "Show only deletions below this prefix, in bursts, with the command that"
+                            + " undoes them. Use '' for all keys, \\xNN for a byte.")
     private KeyBytes deleted = new KeyBytes(new byte[0]);
 
     @Option(
@@ -70,10 +71,9 @@ final class DeletionSearch {
             Format format)
             throws IOException, InterruptedException {
         var searched = new KeyScope.Prefix(deleted.bytes());
-var detector = MassDeletionDetector.listing(searched, quietPeriod, deletionsMin, limit);
+        var detector = MassDeletionDetector.listing(searched, quietPeriod, deletionsMin, limit);
         var found = history.findDeletions(query, detector, options, terminal);
-        String none =
-                "No deletions found for %s.".formatted(searched.text());
+        String none = "No deletions found for %s.".formatted(searched.text());
         terminal.print(found, format, _ -> terminal.data(MassDeletionView.table(found), none));
         history.reportEnd(query, found.newest(), terminal);
         if (!format.document()) {

@@ -17,6 +17,15 @@ import java.util.Optional;
 
 /// Formats bursts of deletions as text.
 final class MassDeletionView {
+    private static final int OTHER_COMMANDS_MAX = 3;
+
+    /// Of two equal bursts, the later has the newer values.
+    private static final Comparator<DeletionBurst> BY_IMPORTANCE =
+            Comparator.comparing((DeletionBurst burst) -> !burst.routine())
+                    .thenComparingLong(DeletionBurst::keys)
+                    .thenComparing(DeletionBurst::until)
+                    .thenComparingLong(DeletionBurst::lastRevision);
+
     private MassDeletionView() {}
 
     static Table table(KeyHistoryService.Deletions found) {
@@ -30,9 +39,17 @@ final class MassDeletionView {
                             ? Text.exactTime(burst.from())
                             : "≤" + Text.exactTime(burst.until()),
                     burst.timed() ? Text.seconds(burst.duration()) : "",
-                    burst.prefix());
+                    keys(burst));
         }
         return table;
+    }
+
+    private static String keys(DeletionBurst burst) {
+        String keys = burst.prefix().isEmpty() ? "''" : burst.prefix();
+        if (!burst.excluded().isEmpty()) {
+            keys += " except " + String.join(", ", burst.excluded());
+        }
+        return burst.routine() ? keys + " (routine)" : keys;
     }
 
     /// Returns warnings, and a summary of the largest burst.
@@ -55,7 +72,7 @@ final class MassDeletionView {
         return notes;
     }
 
-    /// Returns the commands that undo the largest burst.
+    /// Returns the commands that undo the largest burst, and the reverts of the next largest.
     ///
     /// @param options select the backups
     static Remedy undo(KeyHistoryService.Deletions found, String cluster, List<String> options) {
@@ -64,13 +81,9 @@ final class MassDeletionView {
             return Remedy.NONE;
         }
         DeletionBurst burst = largest.get();
-        if (burst.prefix().length() <= 1 || !burst.overlapsKubernetes()) {
-            boolean writes = burst.restoreKeys().steps().getFirst().arguments().contains("--into");
-            String purpose =
-                    writes
-                            ? "restore only these keys"
-                            : "list these keys; --into CLUSTER writes them";
-            return burst.restoreAll().or(burst.restoreKeys().comment(purpose));
+        Remedy wholeCluster = burst.restoreAll().comment("restore the whole cluster");
+        if (!burst.kubernetes()) {
+            return undoKeys(burst).or(otherReverts(found, burst)).or(wholeCluster);
         }
         // An object becomes terminating some time before its key is deleted.
         Instant since = burst.from().minus(Duration.ofMinutes(15));
@@ -79,11 +92,34 @@ final class MassDeletionView {
                 .withAll(options)
                 .with("--since", Text.time(since))
                 .comment("prints the kube restore command")
-                .or(burst.restoreAll().comment("restore the whole cluster"));
+                .or(otherReverts(found, burst))
+                .or(wholeCluster);
+    }
+
+    private static Remedy undoKeys(DeletionBurst burst) {
+        if (burst.revert().isPresent()) {
+            return burst.revert().get().comment("undo " + Text.count(burst.keys(), "deletion"));
+        }
+        boolean writes = burst.restoreKeys().steps().getFirst().arguments().contains("--into");
+        return burst.restoreKeys()
+                .comment(
+                        writes
+                                ? "copy these keys as they were at that revision"
+                                : "list these keys; --into CLUSTER writes them");
+    }
+
+    private static Remedy otherReverts(KeyHistoryService.Deletions found, DeletionBurst largest) {
+        return found.items().stream()
+                .filter(burst ->
+                        !burst.equals(largest) && !burst.routine() && burst.revert().isPresent())
+                .sorted(BY_IMPORTANCE.reversed())
+                .limit(OTHER_COMMANDS_MAX)
+                .map(MassDeletionView::undoKeys)
+                .reduce(Remedy.NONE, Remedy::or);
     }
 
     private static Optional<DeletionBurst> largest(KeyHistoryService.Deletions found) {
-        return found.items().stream().max(Comparator.comparingLong(DeletionBurst::keys));
+        return found.items().stream().max(BY_IMPORTANCE);
     }
 
     private static String summary(DeletionBurst burst) {

@@ -36,9 +36,15 @@ public final class DeletionSpikes {
     ///
     /// @param deletions all deletions of that minute
     /// @param firstRevision not later than the first deletion
+    /// @param lastRevision the last of that minute, after which the deletion may have continued
     /// @param late whether the archiver was catching up, so that the deletions may be older
     public record Spike(
-            Instant minute, long deletions, long remainingKeys, long firstRevision, boolean late) {}
+            Instant minute,
+            long deletions,
+            long remainingKeys,
+            long firstRevision,
+            long lastRevision,
+            boolean late) {}
 
     /// Counts the keys that a cluster has now.
     public interface KeyCounter {
@@ -99,6 +105,7 @@ public final class DeletionSpikes {
                             minute.deletes(),
                             remaining,
                             firstRevision(minute, baseline),
+                            minute.lastRevision(),
                             minute.late() > 0));
         }
         reported = minute.number();

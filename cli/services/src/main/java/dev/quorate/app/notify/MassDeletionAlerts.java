@@ -3,6 +3,7 @@ package dev.quorate.app.notify;
 import dev.quorate.NeededKey;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.RemedyRenderer;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.activity.DeletionSpikes;
@@ -15,6 +16,9 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.release.Machine;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
@@ -23,6 +27,7 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -100,24 +105,50 @@ public final class MassDeletionAlerts {
                                 Text.time(spike.minute()),
                                 spike.firstRevision(),
                                 Text.count(spike.remainingKeys(), "key"));
-        String description =
-                "Run: %s\nIt shows the deleted keys, and the commands that restore them. No action is needed if the deletion was intended."
-                        .formatted(search(spike).text());
         return new Alert(
                 labels,
-                Map.of("summary", summary, "description", description),
+                Map.of("summary", summary, "description", advice(spike)),
                 now,
                 Optional.empty());
     }
 
-    private Remedy search(Spike spike) throws IOException {
+    /// The daemon may be unable to decrypt the keys, and a notification must not name them. Its
+    /// revert therefore covers all keys, and is a dry run.
+    private String advice(Spike spike) throws IOException {
         Remedy search =
                 Subcommand.BACKUP_LOG
                         .on(state.name())
                         .with("--deleted", "", "--from-revision", spike.firstRevision());
+        Remedy revert =
+                Subcommand.REVERT
+                        .on(state.name())
+                        .with(
+                                "--deleted",
+                                "",
+                                "--revisions",
+                                spike.firstRevision() + "-" + spike.lastRevision(),
+                                "--dry-run");
         try (Cluster cluster = opener.open()) {
             NeededKey key = DaemonRecipients.adviceFor(state, cluster.recipients());
-            return Machine.current().remedies().withKey(key).render(search);
+            RemedyRenderer remedies = Machine.current().remedies().withKey(key);
+            var lines = new ArrayList<String>();
+            lines.add("Run: " + remedies.render(search).text());
+            lines.add(
+                    "It shows each burst of deletions, and the command that undoes it. No action is"
+                            + " needed if the deletion was intended.");
+            // A revert refuses Kubernetes objects.
+            if (!isKubeadm(cluster.spec())) {
+                lines.add(
+                        "To preview the undo of all deletions up to the end of that minute,"
+                                + " including intended ones:");
+                lines.add(remedies.render(revert).text());
+            }
+            return String.join("\n", lines);
         }
+    }
+
+    private static boolean isKubeadm(ClusterSpec spec) {
+        return spec instanceof AdoptedSpec adopted
+                && adopted.access().installation() == AdoptedAccess.InstallationKind.KUBEADM;
     }
 }

@@ -8,7 +8,7 @@ import java.util.TreeMap;
 
 /// Counts deletions by key in bounded memory. If there are too many keys, it keeps only their
 /// beginnings.
-final class KeySummary {
+final class DeletionCounts {
     /// More than the 257 entries that remain with a length of one byte.
     private static final int ENTRIES_MAX = 512;
 
@@ -42,7 +42,7 @@ final class KeySummary {
         }
     }
 
-    void addAll(KeySummary other) {
+    void addAll(DeletionCounts other) {
         if (other.length < length) {
             shortenTo(other.length);
         }
