@@ -4,20 +4,21 @@
 !{var options = book.readOptions();}
 ## Data was deleted or overwritten
 
-Find the change. The output shows the last revision before it:
+Find the change. The first command lists deletions, and prints the command that undoes them. The second lists all changes:
 
 ```sh
 quorate backup log --deleted '' --since now-1d -c ${name}${options}
 quorate backup log --prefix '' --since now-15m -c ${name}${options}
 ```
 
-To restore only the affected keys into the running cluster, replace `REVISION` with that revision and `PREFIX` with the key prefix. The command shows its plan and asks for confirmation. To replace keys that have a different value, use `--on-conflict overwrite`:
+A revert changes only the affected keys in the running cluster. It shows its plan and asks for confirmation. Replace `PREFIX` with the key prefix, and `FIRST-LAST` with the revisions of the accident. The first command undoes only deletions. The second undoes every change, so it also deletes the keys that were created:
 
 ```sh
-quorate restore keys --prefix PREFIX --to-revision REVISION --into ${name} --on-conflict skip -c ${name}${options}
+quorate revert --deleted PREFIX --revisions FIRST-LAST -c ${name}${options}
+quorate revert --prefix PREFIX --revisions FIRST-LAST -c ${name}${options}
 ```
 
-To read the old data in a separate cluster on this machine:
+To read the old data in a separate cluster on this machine, replace `REVISION` with the revision before `FIRST`:
 
 ```sh
 quorate restore run -c ${name} --to-revision REVISION --as ${DnsLabel.withSuffix(name, "-before")} --local 1${options}

@@ -121,7 +121,6 @@ class HelmInstallIT {
                         .with("# s3:", "s3:")
                         .with("https://minio.example.com:9000", endpoint);
         etcd.etcdctl("put", "/app/greeting", "hello");
-        long revision = etcd.revision();
 
         reader.follow(page, "Create the keys");
         String kit = Files.readString(directory.resolve("prod.kit"));
@@ -137,11 +136,12 @@ class HelmInstallIT {
 
         Files.writeString(directory.resolve("prod.kit"), kit);
         etcd.etcdctl("del", "/app/greeting");
+        long deletion = etcd.revision();
         reader.follow(page, "When something fails");
         reader.await(
                 "quorate backup log -c prod --deleted /app/ --recovery-kit prod.kit",
                 "/app/greeting");
-        reader.follow(page.with("REVISION", revision), "Keys were deleted");
+        reader.follow(page.with("REVISIONS", deletion), "Keys were deleted");
         assertThat(etcd.etcdctl("get", "/app/greeting")).contains("hello");
 
         shell.succeed("helm test prod -n " + namespace);

@@ -124,18 +124,17 @@ final class PageTrial implements AutoCloseable {
     }
 
     void restoreDeletedKeys(PageReader reader) {
-        Guide filled = page.with("REVISION --in", revision(reader) + " --in");
+        String before = revision(reader);
         reader.run("quorate etcdctl -c prod -- del /app/greeting");
-        reader.followAdvice(
-                reader.await(DELETIONS, "quorate restore keys"), "quorate restore keys");
+        reader.followAdvice(reader.await(DELETIONS, "quorate revert"), "quorate revert");
         assertThat(reader.run(GREETING)).contains("hello");
 
         reader.run("quorate etcdctl -c prod -- del /app/greeting");
-        reader.follow(filled, "Keys were deleted");
+        reader.follow(page.with("REVISIONS", revision(reader)), "Keys were deleted");
         assertThat(reader.run(GREETING)).contains("hello");
 
         reader.run("quorate etcdctl -c prod -- put /app/greeting wrong");
-        reader.follow(filled, "Roll back the whole cluster");
+        reader.follow(page.with("REVISION --in", before + " --in"), "Roll back the whole cluster");
         assertThat(reader.run(GREETING)).contains("hello");
     }
 

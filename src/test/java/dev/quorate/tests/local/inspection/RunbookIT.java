@@ -18,6 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 import java.io.IOException;
@@ -183,33 +184,32 @@ class RunbookIT {
             fixture.etcdctl("del", "app/", "--prefix");
             fixture.awaitArchived(fixture.keys.put("later", value("1")));
             var deleted = section("Data was deleted");
-            assertThat(deleted).hasSize(6);
+            assertThat(deleted).hasSize(7);
             execute(deleted.get(1));
             var find = new ArrayList<>(deleted.get(0));
             find.addAll(List.of("-o", "json"));
-            var before =
-                    new JsonMapper()
-                            .readTree(execute(find))
-                            .path("items")
-                            .get(0)
-                            .path("revisionBefore")
-                            .asString();
+            JsonNode burst = new JsonMapper().readTree(execute(find)).path("items").get(0);
+            revisionBeforeDelete = burst.path("revisionBefore").asString();
 
-            revisionBeforeDelete = before;
-            var keys = with(with(deleted.get(2), "--prefix", "app/"), "--to-revision", before);
+            String deletion =
+                    burst.path("firstRevision").asString()
+                            + "-"
+                            + burst.path("lastRevision").asString();
             assertThat(TestKeys.count(fixture.keys, "app/")).isZero();
-            execute(keys);
+            execute(with(with(deleted.get(2), "--deleted", "app/"), "--revisions", deletion));
             assertThat(TestKeys.get(fixture.keys, "app/2")).contains(value("kept 2"));
-            assertThat(
-                            fixture.quorate
-                                    .succeed("cluster", "history", ArchivedCluster.NAME, "--steps")
-                                    .out())
-                    .containsPattern(
-                            "restore keys -c dev --prefix app/ --to-revision [0-9a-f]{16}-\\w+@"
-                                    + before)
-                    .contains("write 3 keys");
 
-            execute(with(deleted.get(3), "--to-revision", before));
+            long first = fixture.keys.put("app/2", value("wrong"));
+            long last = fixture.keys.put("app/junk", value("wrong"));
+            execute(
+                    with(
+                            with(deleted.get(3), "--prefix", "app/"),
+                            "--revisions",
+                            first + "-" + last));
+            assertThat(TestKeys.get(fixture.keys, "app/2")).contains(value("kept 2"));
+            assertThat(TestKeys.count(fixture.keys, "app/")).isEqualTo(3);
+
+            execute(with(deleted.get(4), "--to-revision", revisionBeforeDelete));
             expectKey(fixture.quorate, "dev-before", "app/1");
             destroy(fixture.quorate, "dev-before");
         }
@@ -218,10 +218,10 @@ class RunbookIT {
             var deleted = section("Data was deleted");
             assertThat(read("later")).isEqualTo("1");
 
-            execute(with(deleted.get(4), "--to-revision", revisionBeforeDelete));
+            execute(with(deleted.get(5), "--to-revision", revisionBeforeDelete));
             assertThat(read("later")).isEmpty();
 
-            execute(deleted.get(5));
+            execute(deleted.get(6));
             assertThat(read("later")).isEqualTo("1");
             assertThat(section("Checklist")).hasSize(3).allSatisfy(this::execute);
         }
