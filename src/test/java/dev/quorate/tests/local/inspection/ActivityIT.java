@@ -173,8 +173,8 @@ class ActivityIT {
             }
             names.addAll(
                     List.of(
-                            "flat-a",
-                            "flat-b",
+                            "one",
+                            "two",
                             "/registry/pods/shop/a",
                             "/registry/pods/shop/b",
                             "/registry/pods/shop/c"));
