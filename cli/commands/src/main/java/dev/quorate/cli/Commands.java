@@ -104,6 +104,7 @@ import dev.quorate.cli.restore.RestoreKeysCommand;
 import dev.quorate.cli.restore.RestorePlanCommand;
 import dev.quorate.cli.restore.RestoreRunCommand;
 import dev.quorate.cli.restore.RestoreUndoCommand;
+import dev.quorate.cli.restore.RevertCommand;
 import dev.quorate.cli.schedule.ScheduleCommand;
 import dev.quorate.cli.schedule.ScheduleListCommand;
 import dev.quorate.cli.schedule.SchedulePauseCommand;
@@ -136,6 +137,7 @@ final class Commands {
                     new Noun("host", HostCommand::new, new Verb("trust", HostTrustCommand::new)),
                     backup(),
                     restore(),
+                    new Verb("revert", RevertCommand::new),
                     snapshot(),
                     kube(),
                     dr(),

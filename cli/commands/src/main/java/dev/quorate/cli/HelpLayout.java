@@ -10,6 +10,7 @@ import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TargetOptions;
 import dev.quorate.cli.option.TrustOption;
+import dev.quorate.cli.option.WindowOptions;
 import dev.quorate.cli.option.YesOption;
 
 import picocli.CommandLine.Model.CommandSpec;
@@ -54,6 +55,7 @@ final class HelpLayout {
                     Map.entry("--from-file", "Restore target"),
                     Map.entry(DiskReserveOption.NAME, "Safety overrides"),
                     Map.entry("--confirm", "Confirmation"),
+                    Map.entry("--exclude", "Key selection"),
                     Map.entry("--timeout", "Timeouts"),
                     Map.entry("--wait", "Timeouts"),
                     Map.entry("--output", "Output"),
@@ -62,27 +64,18 @@ final class HelpLayout {
                     Map.entry("--version", "Output"));
 
     private static final Map<Class<?>, String> BY_CLASS =
-            Map.of(
-                    KeyOptions.class,
-                    "Key selection",
-                    TargetOptions.class,
-                    "Restore target",
-                    HistoryRangeOptions.class,
-                    "History range",
-                    StoreOptions.class,
-                    "Backup store",
-                    IdentityOption.class,
-                    "Encryption and signatures",
-                    TrustOption.class,
-                    "Encryption and signatures",
-                    OverrideOptions.class,
-                    "Safety overrides",
-                    YesOption.class,
-                    "Confirmation",
-                    ChangeOptions.class,
-                    "Confirmation",
-                    ConfirmOptions.class,
-                    "Confirmation");
+            Map.ofEntries(
+                    Map.entry(KeyOptions.class, "Key selection"),
+                    Map.entry(TargetOptions.class, "Restore target"),
+                    Map.entry(HistoryRangeOptions.class, "History range"),
+                    Map.entry(WindowOptions.class, "History range"),
+                    Map.entry(StoreOptions.class, "Backup store"),
+                    Map.entry(IdentityOption.class, "Encryption and signatures"),
+                    Map.entry(TrustOption.class, "Encryption and signatures"),
+                    Map.entry(OverrideOptions.class, "Safety overrides"),
+                    Map.entry(YesOption.class, "Confirmation"),
+                    Map.entry(ChangeOptions.class, "Confirmation"),
+                    Map.entry(ConfirmOptions.class, "Confirmation"));
 
     /// Groups of stable subcommands, for the commands that have many.
     private static final Map<String, List<Group>> GROUPS =
@@ -115,6 +108,7 @@ final class HelpLayout {
                     "cluster forget",
                     "cluster take-over",
                     "kube restore",
+                    "revert",
                     "certs rotate-ca start",
                     "certs rotate-ca finish",
                     "certs rotate-ca rollback",
@@ -160,6 +154,7 @@ final class HelpLayout {
                     "--(no-bump|keep-history|etcd-prefix|all-fields|quiet-period)",
                     "(restore|kube) .* --(store|identity|output)",
                     "restore .* --etcd-version",
+                    "revert --(store|identity|output|operation)",
                     "kube diff --(before-delete|from-backup|to-backup)",
                     "cluster adopt"
                         + " --(signing-key|deployment|context|installation|file|confirm|output)");

@@ -28,6 +28,8 @@ import java.io.IOException;
                     + " backups",
             "  quorate backup log --deleted /app/                                # get deleted keys"
                     + " back",
+            "  quorate revert -c prod --prefix /app/ --since now-5m --until now  # undo a bad"
+                    + " script",
             "  quorate cluster create -c dev --local 3                           # or start a new"
                     + " cluster",
             "  quorate demo                                                      # or watch a demo"

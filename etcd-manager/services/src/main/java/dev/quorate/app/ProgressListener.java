@@ -1,6 +1,7 @@
 package dev.quorate.app;
 
 import dev.quorate.NoticeListener;
+import dev.quorate.Remedy;
 import dev.quorate.TransferListener;
 import dev.quorate.manager.apply.OperationListener;
 
@@ -34,6 +35,11 @@ public interface ProgressListener extends NoticeListener {
     /// @param state one sentence on the state that an interruption leaves behind
     default Scope interruptible(String state) {
         return () -> {};
+    }
+
+    /// Like [#interruptible(String)], for work that another command than the running one resumes.
+    default Scope interruptible(String state, Remedy resume) {
+        return interruptible(state);
     }
 
     /// Starts a journaled operation, which resumes when it is rerun after an interruption.

@@ -43,6 +43,9 @@ public final class TimePoint {
 
     private static Instant parse(
             String text, Instant now, Function<LocalDateTime, Instant> withoutZone) {
+        if (text.equals("now")) {
+            return now;
+        }
         var ago = AGO.matcher(text);
         if (ago.matches()) {
             return now.minus(DurationText.parse(ago.group(1)).duration());

@@ -7,6 +7,7 @@ import dev.quorate.backup.snapshot.bolt.SnapshotException;
 import dev.quorate.backup.snapshot.mvcc.KeyValue;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.KeyClient;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.etcd.grpc.PrefixClient;
 import dev.quorate.manager.etcd.grpc.PrefixClient.Change;
@@ -29,6 +30,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 
@@ -58,12 +60,10 @@ class KeyValuesIT {
             assertThat(cluster.etcdctl(cluster.member(1), "get", "b", "--print-value-only"))
                     .isEqualTo("three\n");
             var held = keys.find(bytes("b")).orElseThrow();
-            assertThat(keys.putUnlessChanged(bytes("b"), bytes("late"), held.modRevision() - 1))
-                    .isFalse();
-            assertThat(keys.putUnlessChanged(bytes("b"), bytes("four"), held.modRevision()))
-                    .isTrue();
-            assertThat(keys.putUnlessChanged(bytes("b"), bytes("five"), 0)).isFalse();
-            assertThat(keys.putUnlessChanged(bytes("c"), bytes("six"), 0)).isTrue();
+            assertThat(putUnlessChanged(keys, "b", "late", held.modRevision() - 1)).isFalse();
+            assertThat(putUnlessChanged(keys, "b", "four", held.modRevision())).isTrue();
+            assertThat(putUnlessChanged(keys, "b", "five", 0)).isFalse();
+            assertThat(putUnlessChanged(keys, "c", "six", 0)).isTrue();
             assertThat(TestKeys.get(keys, "b")).contains(bytes("four"));
         }
     }
@@ -167,5 +167,14 @@ class KeyValuesIT {
         } catch (SnapshotException invalid) {
             throw new AssertionError(invalid);
         }
+    }
+
+    private static boolean putUnlessChanged(KeyClient keys, String key, String value, long revision)
+            throws Exception {
+        return keys.writeUnlessChanged(
+                        List.of(
+                                new KeyClient.Write(
+                                        bytes(key), Optional.of(bytes(value)), revision)))
+                .isPresent();
     }
 }

@@ -1,15 +1,20 @@
 package dev.quorate.backup.inspect;
 
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.RevisionRange;
+
 import java.time.Instant;
+import java.util.Optional;
 
 /// Selects part of the key history.
 ///
-/// @param firstRevision applies to every lineage, as does `lastRevision`
+/// @param lineage empty if the revisions apply to every lineage
 /// @param since excludes changes known to be earlier
 /// @param until excludes changes known to be later
 /// @param values true to include values
 public record HistoryQuery(
         KeyScope keys,
+        Optional<LineageId> lineage,
         long firstRevision,
         long lastRevision,
         Instant since,
@@ -18,29 +23,46 @@ public record HistoryQuery(
         boolean deletionsOnly) {
     /// Returns a query for all changes to the keys.
     public static HistoryQuery of(KeyScope keys) {
-        return new HistoryQuery(keys, 0, Long.MAX_VALUE, Instant.MIN, Instant.MAX, false, false);
+        return new HistoryQuery(
+                keys, Optional.empty(), 0, Long.MAX_VALUE, Instant.MIN, Instant.MAX, false, false);
     }
 
     public HistoryQuery revisions(long first, long last) {
-        return new HistoryQuery(keys, first, last, since, until, values, deletionsOnly);
+        return new HistoryQuery(keys, lineage, first, last, since, until, values, deletionsOnly);
+    }
+
+    public HistoryQuery revisions(RevisionRange range) {
+        return new HistoryQuery(
+                keys,
+                Optional.of(range.lineage()),
+                range.first(),
+                range.last(),
+                since,
+                until,
+                values,
+                deletionsOnly);
     }
 
     public HistoryQuery times(Instant from, Instant to) {
-        return new HistoryQuery(keys, firstRevision, lastRevision, from, to, values, deletionsOnly);
+        return new HistoryQuery(
+                keys, lineage, firstRevision, lastRevision, from, to, values, deletionsOnly);
     }
 
     public HistoryQuery withValues() {
         return new HistoryQuery(
-                keys, firstRevision, lastRevision, since, until, true, deletionsOnly);
+                keys, lineage, firstRevision, lastRevision, since, until, true, deletionsOnly);
     }
 
     public HistoryQuery deletions() {
-        return new HistoryQuery(keys, firstRevision, lastRevision, since, until, values, true);
+        return new HistoryQuery(
+                keys, lineage, firstRevision, lastRevision, since, until, values, true);
     }
 
     /// Returns whether no change after this part of the history can match the query.
     public boolean endsWithin(TimelinePart range) {
-        return lastRevision <= range.last() || until.isBefore(range.notAfter());
+        return lineage.filter(named -> !named.equals(range.lineage())).isPresent()
+                || lastRevision <= range.last()
+                || until.isBefore(range.notAfter());
     }
 
     boolean hasNoTimeFilter() {
@@ -48,7 +70,8 @@ public record HistoryQuery(
     }
 
     boolean overlaps(TimelinePart range) {
-        return range.first() <= lastRevision
+        return lineage.map(range.lineage()::equals).orElse(true)
+                && range.first() <= lastRevision
                 && range.last() >= firstRevision
                 && within(range.notBefore(), range.notAfter());
     }

@@ -178,13 +178,14 @@ public record KeyHistory(
             if (!query.keys().contains(pair.key())) {
                 return;
             }
-            buffered.add(change(deletion, revision, sub, pair, range));
+
             if (buffered.size() == BUFFERED_MAX && query.hasNoTimeFilter()) {
                 for (var change : buffered) {
                     visitor.change(change);
                 }
                 buffered.clear();
             }
+            buffered.add(change(deletion, revision, sub, pair, range));
         }
 
         private void flush(Instant notBefore, Instant notAfter) throws IOException {

@@ -35,6 +35,13 @@ public record Timeline(List<LineageHistory> lineageHistories) {
         lineageHistories = List.copyOf(lineageHistories);
     }
 
+    /// Returns the history of a lineage; empty if the backups have none of its changes.
+    public Optional<LineageHistory> history(LineageId lineage) {
+        return lineageHistories.stream()
+                .filter(known -> known.lineage().equals(lineage))
+                .findFirst();
+    }
+
     /// The earliest and latest possible time of a change.
     public record TimeBounds(Instant notBefore, Instant notAfter) {}
 

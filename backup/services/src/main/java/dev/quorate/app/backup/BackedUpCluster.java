@@ -1,8 +1,10 @@
 package dev.quorate.app.backup;
 
+import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.LiveContent;
 import dev.quorate.backup.history.LiveRevision;
+import dev.quorate.backup.history.RecordedState;
 import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.LatestBackup;
@@ -108,6 +110,17 @@ public final class BackedUpCluster {
             ArchiveWait.until(cluster, lineage.get(), revision.get());
         }
         return revision.map(present -> new HighWatermark.Archived(lineage.get(), present));
+    }
+
+    /// Returns whether a running archiver follows the cluster in this lineage.
+    private boolean isArchivedAs(LineageId lineage) throws IOException {
+        return active() && ArchiveWait.streaming(scope.cluster().orElseThrow(), lineage);
+    }
+
+    /// Returns whether the running cluster has passed through a state. Unless an archiver has
+    /// confirmed its lineage, a member sends a snapshot.
+    public Agreement continues(RecordedState state) throws IOException, InterruptedException {
+        return isArchivedAs(state.lineage()) ? Agreement.EQUAL : content().compare(state);
     }
 
     /// Returns the revision of the cluster if a member is running.

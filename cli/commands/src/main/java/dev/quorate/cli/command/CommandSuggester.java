@@ -30,7 +30,7 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
 
     /// The options whose suggested value replaces the given one.
     private static final Set<String> REPLACED =
-            Set.of(IDENTITY, TRUST, "--files-at", "--to-backup");
+            Set.of(IDENTITY, TRUST, "--files-at", "--to-backup", "--on-conflict");
 
     /// Returns the quoted arguments without the options that answer or suppress a prompt. A
     /// suggested command may run much later, when its plan has changed, so it must ask again.

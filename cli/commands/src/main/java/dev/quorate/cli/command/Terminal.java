@@ -224,7 +224,12 @@ public final class Terminal implements ProgressListener {
 
     @Override
     public Scope interruptible(String state) {
-        String again = rendered(Remedy.repeat());
+        return interruptible(state, Remedy.repeat());
+    }
+
+    @Override
+    public Scope interruptible(String state, Remedy resume) {
+        String again = rendered(resume);
         return ShutdownHook.of(() -> {
             if (environment.terminal()) {
                 // The terminal has echoed ^C on this line.

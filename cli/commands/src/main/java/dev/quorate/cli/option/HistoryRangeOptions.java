@@ -1,7 +1,9 @@
 package dev.quorate.cli.option;
 
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.KeyScope;
+import dev.quorate.restore.revert.RevertWindow;
 
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +39,19 @@ public final class HistoryRangeOptions {
             description = "Last revision to include, in each lineage.")
     private @Nullable Long last;
 
+    @Option(
+            names = "--revisions",
+            paramLabel = "FIRST-LAST",
+            converter = RevisionsOption.class,
+            description = "Only these revisions. Use LINEAGE@FIRST-LAST for one lineage.")
+    private RevertWindow.@Nullable Revisions revisions;
+
     public HistoryQuery query(KeyScope keys, Instant now, CommandLine commandLine) {
+        if (revisions != null && (first != null || last != null)) {
+            throw new ParameterException(
+                    commandLine,
+                    "--revisions cannot be used with --from-revision or --to-revision");
+        }
         long from = first == null ? 0 : first;
         long to = last == null ? Long.MAX_VALUE : last;
         var begin =
@@ -56,6 +70,14 @@ public final class HistoryRangeOptions {
             throw new ParameterException(
                     commandLine, "--until %s is before --since %s".formatted(end, begin));
         }
-        return HistoryQuery.of(keys).revisions(from, to).times(begin, end);
+        HistoryQuery query = HistoryQuery.of(keys).times(begin, end);
+        if (revisions == null) {
+            return query.revisions(from, to);
+        }
+        if (revisions.lineage().isEmpty()) {
+            return query.revisions(revisions.first(), revisions.last());
+        }
+        return query.revisions(
+                new RevisionRange(revisions.lineage().get(), revisions.first(), revisions.last()));
     }
 }

@@ -7,8 +7,8 @@ import dev.quorate.app.restore.KeyRestoreResult;
 import dev.quorate.app.restore.KeyRestoreService;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.Format;
+import dev.quorate.restore.keys.ActionCounts;
 import dev.quorate.restore.keys.BackupKey;
-import dev.quorate.restore.keys.KeyDiff;
 import dev.quorate.restore.plan.RestorePoint;
 
 import java.io.IOException;
@@ -19,7 +19,6 @@ import java.util.Map;
 /// Prints backed-up keys, and the plan and result of restoring them.
 record KeyRestoreView(Terminal terminal, Format format) {
     private static final int VALUE_LENGTH_MAX = 120;
-    private static final int LEFT_OUT_SHOWN_MAX = 20;
 
     void point(RestorePoint point) {
 
@@ -91,44 +90,36 @@ record KeyRestoreView(Terminal terminal, Format format) {
     }
 
     void plan(KeyRestoreService.Plan plan) {
-        var diff = plan.diff();
+        ActionCounts counts = plan.keys().summary().counts();
         field("Cluster", plan.cluster());
         field(
                 "Keys",
                 "%d to create, %d unchanged, %s"
                         .formatted(
-                                diff.absent(),
-                                diff.same(),
-                                Text.count(diff.different().size(), "conflict")));
+                                counts.create(),
+                                counts.unchanged(),
+                                Text.count(counts.conflict(), "conflict")));
         field("Writes", Text.count(plan.writes(), "key"));
-        if (!diff.leftOut().isEmpty()) {
-            leftOut(diff);
-        } else if (diff.leased() > 0 && plan.writes() > 0) {
+        if (counts.leased() > 0) {
+            field(
+                    "Left out",
+                    "%s that had a lease and would never expire; to write one, select it with --key"
+                            .formatted(Text.count(counts.leased(), "key")));
+        } else if (plan.remarks().leased() > 0 && plan.writes() > 0) {
             field("Lease", "The key had a lease. It is restored without one, and will not expire.");
         }
-        if (diff.encrypted() > 0) {
+        if (plan.remarks().encrypted() > 0) {
             field(
                     "Note",
                     "%s encrypted by Kubernetes. The API servers need the original encryption key."
-                            .formatted(Text.count(diff.encrypted(), "value is", "values are")));
+                            .formatted(
+                                    Text.count(
+                                            plan.remarks().encrypted(), "value is", "values are")));
         }
         if (plan.writes() > 0 && terminal.verbose()) {
             field("Note", "Restored keys get new revisions, and watchers see them as new changes.");
         }
-    }
-
-    private void leftOut(KeyDiff diff) {
-        field(
-                "Left out",
-                "%s that had a lease and would never expire; to write one, select it with --key"
-                        .formatted(Text.count(diff.leased(), "key")));
-        diff.leftOut().stream().limit(LEFT_OUT_SHOWN_MAX).forEach(key -> field("", key));
-        if (diff.leased() > LEFT_OUT_SHOWN_MAX) {
-            field(
-                    "",
-                    "and %d more, which -o json lists"
-                            .formatted(diff.leased() - LEFT_OUT_SHOWN_MAX));
-        }
+        KeyPlanView.keys(plan.keys().summary(), "RESTORED", false).forEach(terminal::note);
     }
 
     void result(KeyRestoreService.Plan plan, KeyRestoreResult result) {

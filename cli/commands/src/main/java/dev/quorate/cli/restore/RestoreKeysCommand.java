@@ -148,11 +148,9 @@ public final class RestoreKeysCommand extends BaseCommand {
                     } else {
                         service.requireNoKubernetesObjects(selection, access);
                     }
-                    return restore(
-                            service,
-                            service.plan(selection, into, policy, access),
-                            scope.name(),
-                            view);
+                    try (var plan = service.plan(selection, into, policy, access)) {
+                        return restore(service, plan, scope.name(), view);
+                    }
                 }
                 if (file != null) {
                     view.export(service.export(selection, file, change.dryRun));

@@ -11,8 +11,6 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.cli.Shell;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.restore.keys.KeyConflicts;
-import dev.quorate.restore.keys.KeyDiff;
 import dev.quorate.restore.keys.OnConflict;
 
 import org.junit.jupiter.api.AfterEach;
@@ -23,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.BitSet;
 import java.util.List;
 
 /// Tests the journal of a key restore whose process was killed while writing.
@@ -42,15 +39,7 @@ class KeyRestoreJournalTest {
                         journal("app/", OnConflict.FAIL)
                                 .record(
                                         cluster,
-                                        new KeyDiff(
-                                                2,
-                                                2,
-                                                0,
-                                                new KeyConflicts(),
-                                                0,
-                                                List.of(),
-                                                0,
-                                                new BitSet()),
+                                        2,
                                         new Caller("ann"),
                                         () -> {
                                             throw new AssertionError("killed");

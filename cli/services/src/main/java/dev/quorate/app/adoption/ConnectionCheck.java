@@ -223,7 +223,7 @@ public final class ConnectionCheck {
                 case UNSUPPORTED -> throw notEtcd(url, text);
                 case UNREACHABLE, UNTRUSTED, SERVER_CERTIFICATE_EXPIRED, TLS_FILES, OTHER ->
                         tls.diagnose(url, text);
-                case DEADLINE, OUT_OF_RANGE -> {}
+                case DEADLINE, OUT_OF_RANGE, TOO_LARGE -> {}
             }
             throw e;
         }

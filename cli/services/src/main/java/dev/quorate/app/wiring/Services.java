@@ -83,6 +83,7 @@ import dev.quorate.app.restore.RestoreLeftovers;
 import dev.quorate.app.restore.RestoreRun;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.restore.RunbookService;
+import dev.quorate.app.revert.RevertService;
 import dev.quorate.app.snapshot.SnapshotFileService;
 import dev.quorate.app.status.LiveStatus;
 import dev.quorate.app.status.StatusService;
@@ -502,6 +503,10 @@ public final class Services {
 
     public KeyRestoreService keyRestores(TrustedHistory history) {
         return new KeyRestoreService(clusters, history);
+    }
+
+    public RevertService reverts(TrustedHistory history) {
+        return new RevertService(clusters, history);
     }
 
     public KubeRestoreService kubeRestores(

@@ -100,6 +100,14 @@ public interface Etcd extends AutoCloseable {
         throw new UnsupportedOperationException("this client cannot watch");
     }
 
+    /// Opens a client that uses any reachable one of the endpoints. The caller closes it.
+    ///
+    /// @param deadline for each call
+    default KeyClient newKeyClient(List<Endpoint> endpoints, Duration deadline)
+            throws EtcdException {
+        throw new UnsupportedOperationException("this client cannot write keys");
+    }
+
     @Override
     void close();
 

@@ -38,6 +38,8 @@ public final class EtcdException extends Exception {
         OUT_OF_RANGE,
         /// This etcd version does not support the call.
         UNSUPPORTED,
+        /// The request or its response exceeds a limit. The request had no effect.
+        TOO_LARGE,
         OTHER;
 
         public boolean handshakeFailed() {

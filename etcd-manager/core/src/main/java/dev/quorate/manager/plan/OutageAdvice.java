@@ -157,7 +157,7 @@ public record OutageAdvice(ClusterSpec spec, ClusterView view) {
     /// leader's data, and give it the majority. CompactHashCheck names the minority, but the alarm
     /// does not say which check raised it. Current releases of 3.4 and 3.5 name no member.
     public Remedy forCorruption() {
-        Remedy etcdctl = command(Subcommand.ETCDCTL).with("--");
+        Remedy etcdctl = Subcommand.ETCDCTL.on(spec.name()).with("--");
         Remedy start =
                 view.voters().stream().allMatch(voter -> voter.answered().isPresent())
                         ? Remedy.NONE

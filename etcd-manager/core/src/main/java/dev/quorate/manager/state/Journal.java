@@ -373,20 +373,26 @@ public record Journal(JournalStorage storage) {
         /// @param reason the reason for the step, or the error message
         public void unplanned(JournalEntry.Type type, String action, String reason, Instant now)
                 throws IOException {
+            unplanned(type, action, reason, Map.of(), now);
+        }
+
+        /// @param facts what a later command needs to know about the step
+        public void unplanned(
+                JournalEntry.Type type,
+                String action,
+                String reason,
+                Map<String, String> facts,
+                Instant now)
+                throws IOException {
+            var evidence = new HashMap<>(facts);
+            evidence.put(JournalEntry.ACTION, action);
             Optional<Outcome> outcome =
                     switch (type) {
                         case OPENED, INTENT -> Optional.empty();
                         case DONE, CLOSED -> Optional.of(Outcome.DONE);
                         case FAILED -> Optional.of(Outcome.FAILED);
                     };
-            append(
-                    type,
-                    outcome,
-                    Optional.empty(),
-                    Optional.empty(),
-                    reason,
-                    Map.of(JournalEntry.ACTION, action),
-                    now);
+            append(type, outcome, Optional.empty(), Optional.empty(), reason, evidence, now);
         }
 
         public void close(String result, Instant now) throws IOException {

@@ -15,7 +15,7 @@ public record BackupKey(
     private static final byte[] ENCRYPTED_PREFIX = {'k', '8', 's', ':', 'e', 'n', 'c', ':'};
 
     /// Returns whether reading the value requires the API server's encryption key.
-    boolean encryptedByKubernetes() {
+    public boolean encryptedByKubernetes() {
         return value.length > ENCRYPTED_PREFIX.length
                 && Arrays.equals(
                         value,

@@ -1,11 +1,17 @@
 package dev.quorate.restore.keys;
 
-/// The policy for a key that has a different value in the cluster.
+import java.util.Locale;
+
+/// The policy for a key whose write would discard other work.
 public enum OnConflict {
     /// Write no keys at all.
     FAIL,
     /// Leave the key unchanged and write the others.
     SKIP,
-    /// Replace the value with the backed-up value.
-    OVERWRITE
+    /// Write the key anyway.
+    OVERWRITE;
+
+    public String text() {
+        return name().toLowerCase(Locale.ROOT);
+    }
 }

@@ -8,6 +8,7 @@ import dev.quorate.Text;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.LiveRevision;
 import dev.quorate.backup.log.LogCatalog.Unusable;
@@ -284,6 +285,33 @@ public record RestorePointResolver(
         // A mismatch concerns the data, not the times. The revision is refused afterward.
         var timed = catalog.withLog(catalog.log().withMismatchAllowed(true));
         return new TimeSearch(timed, log, live, clock).at(time);
+    }
+
+    /// The lowest and the highest revision that the cluster may have had at a time.
+    ///
+    /// @param lowest empty before the first backup
+    /// @param highest empty after the last backup
+    public record RevisionsAt(Optional<NearestPoint> lowest, Optional<NearestPoint> highest) {
+        private static RevisionsAt of(LineageId lineage, long lowest, long highest) {
+            return new RevisionsAt(
+                    Optional.of(new NearestPoint(lineage, lowest, Optional.empty())),
+                    Optional.of(new NearestPoint(lineage, highest, Optional.empty())));
+        }
+
+        private static RevisionsAt of(TimeSearch.Ambiguous answer) {
+            RevisionRange range = answer.candidates();
+            return of(range.lineage(), range.first(), range.last());
+        }
+    }
+
+    /// Returns what the backups know about the revision at a time. It need not be restorable.
+    public RevisionsAt revisionsAt(Instant time) throws IOException {
+        return switch (search(time)) {
+            case Found found when found.isVague() -> RevisionsAt.of(found.asAmbiguous());
+            case Found found -> RevisionsAt.of(found.lineage(), found.revision(), found.revision());
+            case TimeSearch.Ambiguous answer -> RevisionsAt.of(answer);
+            case Outside(var before, var after) -> new RevisionsAt(before, after);
+        };
     }
 
     private Unreachable ambiguous(Instant time, TimeSearch.Ambiguous answer) {

@@ -8,16 +8,13 @@ import dev.quorate.app.UnlockedOperation;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.state.JournalEntry.Type;
-import dev.quorate.restore.keys.KeyDiff;
-import dev.quorate.restore.keys.KeyRestorer.Outcome;
+import dev.quorate.restore.keys.KeyWriter.Outcome;
 import dev.quorate.restore.keys.OnConflict;
 
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Locale;
 
 /// Records a key restore in the journal of the target cluster.
 ///
@@ -34,12 +31,12 @@ public record KeyRestoreJournal(
 
     /// Performs the writes.
     public interface Work {
-        Outcome write() throws IOException, InterruptedException, EtcdException;
+        Outcome write() throws IOException, InterruptedException;
     }
 
     /// Journals the intent, performs the writes, and journals the outcome.
-    public Outcome record(Cluster cluster, KeyDiff diff, Caller caller, Work work)
-            throws IOException, InterruptedException, EtcdException {
+    public Outcome record(Cluster cluster, long writes, Caller caller, Work work)
+            throws IOException, InterruptedException {
         return operation(cluster)
                 .run(
                         "keys",
@@ -47,18 +44,15 @@ public record KeyRestoreJournal(
                         journal -> {
                             journal.unplanned(
                                     Type.INTENT,
-                                    "write %s".formatted(Text.count(diff.writes(policy), "key")),
+                                    "write %s".formatted(Text.count(writes, "key")),
                                     "from revision %d of lineage %s".formatted(revision, lineage),
                                     clock.instant());
                             var outcome = work.write();
                             journal.unplanned(
                                     Type.DONE,
                                     "write %s".formatted(Text.count(outcome.written(), "key")),
-                                    "%d unchanged, %d skipped, %d changed by another client"
-                                            .formatted(
-                                                    outcome.same(),
-                                                    outcome.skipped(),
-                                                    outcome.changed()),
+                                    "%d skipped, %d changed by another client"
+                                            .formatted(outcome.skipped(), outcome.changed()),
                                     clock.instant());
                             return outcome;
                         });
@@ -81,9 +75,7 @@ public record KeyRestoreJournal(
     }
 
     private String command(String into) {
-        return commandPrefix(into)
-                + policy.name().toLowerCase(Locale.ROOT)
-                + ShellText.arguments(accessArguments);
+        return commandPrefix(into) + policy.text() + ShellText.arguments(accessArguments);
     }
 
     /// Returns the command up to the conflict policy. It includes the lineage, because another

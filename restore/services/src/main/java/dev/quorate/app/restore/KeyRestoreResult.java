@@ -1,7 +1,7 @@
 package dev.quorate.app.restore;
 
-import dev.quorate.restore.keys.KeyDiff;
-import dev.quorate.restore.keys.KeyRestorer;
+import dev.quorate.restore.keys.ActionCounts;
+import dev.quorate.restore.keys.KeyWriter;
 
 import java.util.List;
 
@@ -26,15 +26,16 @@ public record KeyRestoreResult(
         long written,
         long skipped,
         long changedMeanwhile) {
-    static KeyRestoreResult of(String cluster, KeyDiff diff, KeyRestorer.Outcome outcome) {
+    static KeyRestoreResult of(KeyRestoreService.Plan plan, KeyWriter.Outcome outcome) {
+        ActionCounts counts = plan.keys().summary().counts();
         return new KeyRestoreResult(
-                cluster,
-                diff.keys(),
-                diff.absent(),
-                diff.same(),
-                diff.different().size(),
-                diff.leased(),
-                diff.leftOut(),
+                plan.cluster(),
+                counts.total(),
+                counts.create(),
+                counts.unchanged(),
+                counts.conflict(),
+                plan.remarks().leased(),
+                plan.remarks().leftOut(),
                 outcome.written(),
                 outcome.skipped(),
                 outcome.changed());

@@ -7,7 +7,6 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
-import dev.quorate.Text;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
@@ -18,19 +17,16 @@ import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.etcd.AccessDenied;
-import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.restore.keys.BackupKey;
 import dev.quorate.restore.keys.BackupKeys;
-import dev.quorate.restore.keys.KeyDiff;
-import dev.quorate.restore.keys.KeyRestorer;
+import dev.quorate.restore.keys.KeyPlan;
+import dev.quorate.restore.keys.KeyWriter;
 import dev.quorate.restore.keys.OnConflict;
+import dev.quorate.restore.keys.WantedKey;
 import dev.quorate.restore.kubernetes.ObjectSelection;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.rebuild.RebuiltSnapshot;
 import dev.quorate.restore.rebuild.StagedInputs;
 
 import java.io.BufferedOutputStream;
@@ -38,14 +34,13 @@ import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /// Reads keys as of a point in time, and exports them or writes them into a running cluster.
 public final class KeyRestoreService {
-    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
+    /// Limits the names held in memory.
+    private static final int LEFT_OUT_NAMED_MAX = 100_000;
 
     private final Clusters clusters;
 
@@ -79,18 +74,19 @@ public final class KeyRestoreService {
     /// The result of an export.
     public record Export(String file, long keys, boolean dryRun) {}
 
-    /// The planned writes to a cluster.
+    /// The planned writes to a cluster. Closing removes their file.
     ///
     /// @param weakenings the end of the keys' encryption, if the cluster backs them up in plain
     ///   text
     public record Plan(
             String cluster,
-            BackupKeys keys,
-            KeyDiff diff,
+            KeyPlan keys,
+            Remarks remarks,
             KeyRestoreJournal journal,
-            List<SpecDiff.Change> weakenings) {
+            List<SpecDiff.Change> weakenings)
+            implements AutoCloseable {
         public long writes() {
-            return diff.writes(journal.policy());
+            return keys.summary().writes(journal.policy());
         }
 
         /// Returns a command that repeats this restore.
@@ -100,27 +96,54 @@ public final class KeyRestoreService {
 
         /// Returns the result of writing nothing.
         public KeyRestoreResult unapplied() {
-            return KeyRestoreResult.of(
-                    cluster, diff, KeyRestorer.Outcome.ofNothing(diff, journal.policy()));
+            return KeyRestoreResult.of(this, KeyWriter.Outcome.ofNothing(keys, journal.policy()));
         }
 
         /// @throws OperatorException [Failure#REFUSED] if there are conflicts and the policy is to
         ///   fail
         public void checkConflicts() {
-            var conflicts = diff.different();
-            if (journal.policy() == OnConflict.FAIL && !conflicts.isEmpty()) {
-                var examples = conflicts.examples();
-                throw ErrorCode.KEYS_CONFLICT.error(
-                        "%s a different value in cluster %s: %s%s"
-                                .formatted(
-                                        Text.count(conflicts.size(), "key has", "keys have"),
-                                        cluster,
-                                        String.join(", ", examples),
-                                        conflicts.size() > examples.size() ? ", ..." : ""),
-                        Remedy.check(
-                                "add --on-conflict skip to leave the current values, or"
-                                        + " --on-conflict overwrite to replace them"));
+            keys.requireNoConflicts(
+                    journal.policy(), "a different value in cluster " + cluster, Remedy.repeat());
+        }
+
+        @Override
+        public void close() throws IOException {
+            keys.close();
+        }
+    }
+
+    /// Counts the backed-up keys that need a remark.
+    public static final class Remarks {
+        private final List<String> leftOut = new ArrayList<>();
+        private long leased;
+        private long encrypted;
+
+        private WantedKey add(BackupKey key, KeyScope scope) {
+            WantedKey wanted = WantedKey.of(key, scope);
+            if (key.lease() != 0) {
+                leased++;
             }
+            if (!wanted.leftAlone() && key.encryptedByKubernetes()) {
+                encrypted++;
+            }
+            if (wanted.leftAlone() && leftOut.size() < LEFT_OUT_NAMED_MAX) {
+                leftOut.add(KeyText.of(key.key()));
+            }
+            return wanted;
+        }
+
+        /// Returns the number of keys that were attached to a lease.
+        public long leased() {
+            return leased;
+        }
+
+        /// Returns the number of values that Kubernetes has encrypted.
+        public long encrypted() {
+            return encrypted;
+        }
+
+        List<String> leftOut() {
+            return List.copyOf(leftOut);
         }
     }
 
@@ -167,16 +190,12 @@ public final class KeyRestoreService {
     Selection select(
             RestoreTarget target, KeyScope keys, ObjectDecoder decoder, ProgressListener progress)
             throws IOException, InterruptedException {
-        var resolver = new TargetResolver(history, target, Optional.empty(), progress);
-        try (var _ = history.repository().reader().reuse().open();
-                var transfer = progress.transfer()) {
+        var resolver = TargetResolver.forKeys(history, target, progress);
+        try (var _ = history.repository().reader().reuse().open()) {
             var point = resolver.pointForKeys(decoder, progress);
-            var inputs =
-                    resolver.repository()
-                            .forKeys()
-                            .fetch(point.chain(), history.scratch(), transfer);
+            var inputs = resolver.fetchKeys(point, progress);
             try {
-                var _ = RebuiltSnapshot.compare(inputs);
+
                 return new Selection(point, BackupKeys.load(inputs.rebuild(), keys), inputs);
             } catch (Throwable failed) {
                 inputs.close();
@@ -241,16 +260,26 @@ public final class KeyRestoreService {
                         policy,
                         arguments,
                         history.clock());
-        return connect(
-                cluster,
-                keys,
-                journal,
-                (target, restorer) -> {
-                    KeyDiff diff = restorer.diff();
-                    List<SpecDiff.Change> weakenings =
-                            diff.writes(policy) == 0 ? List.of() : exposure(point, target);
-                    return new Plan(cluster, keys, diff, journal, weakenings);
-                });
+        try (Cluster target = clusters.registry().open(cluster);
+                var live = new ClusterKeys(target, journal.resumeCommand(cluster))) {
+            List<SpecDiff.Change> exposure = exposure(point, target);
+            var remarks = new Remarks();
+            KeyPlan plan =
+                    KeyPlan.compare(
+                            visitor ->
+                                    keys.forEach(
+                                            key -> visitor.visit(remarks.add(key, keys.scope()))),
+                            keys.scope(),
+                            live,
+                            false,
+                            history.scratch());
+            return new Plan(
+                    cluster,
+                    plan,
+                    remarks,
+                    journal,
+                    plan.summary().writes(policy) == 0 ? List.of() : exposure);
+        }
     }
 
     /// Returns the loss of encryption for another cluster's keys, if there is one.
@@ -270,28 +299,23 @@ public final class KeyRestoreService {
             throws IOException, InterruptedException {
         plan.checkConflicts();
         var journal = plan.journal();
-        return connect(
-                plan.cluster(),
-                plan.keys(),
-                journal,
-                (cluster, restorer) -> {
-                    var result =
-                            plan.writes() == 0
-                                    ? plan.unapplied()
-                                    : KeyRestoreResult.of(
-                                            plan.cluster(),
-                                            plan.diff(),
-                                            journal.record(
-                                                    cluster,
-                                                    plan.diff(),
-                                                    caller,
-                                                    () ->
-                                                            restorer.write(
-                                                                    plan.diff(),
-                                                                    journal.policy())));
-                    journal.closeKilled(cluster);
-                    return result;
-                });
+        try (Cluster cluster = clusters.registry().open(plan.cluster());
+                var live = new ClusterKeys(cluster, plan.command())) {
+            KeyRestoreResult result = plan.unapplied();
+            if (plan.writes() > 0) {
+                var writer = new KeyWriter(live, journal.policy());
+                result =
+                        KeyRestoreResult.of(
+                                plan,
+                                journal.record(
+                                        cluster,
+                                        plan.writes(),
+                                        caller,
+                                        () -> writer.write(plan.keys())));
+            }
+            journal.closeKilled(cluster);
+            return result;
+        }
     }
 
     /// Refuses Kubernetes objects. Writing their keys bypasses validation and admission, and one
@@ -336,36 +360,5 @@ public final class KeyRestoreService {
                                 .then(Remedy.repeat().overriding(SafetyCheck.KUBERNETES_KEYS)));
             }
         });
-    }
-
-    @FunctionalInterface
-    private interface Action<T> {
-        T run(Cluster cluster, KeyRestorer restorer)
-                throws IOException, InterruptedException, EtcdException;
-    }
-
-    private <T> T connect(String name, BackupKeys keys, KeyRestoreJournal journal, Action<T> action)
-            throws IOException, InterruptedException {
-        try (var cluster = clusters.registry().open(name)) {
-            Clusters.requireNotDestroyed(cluster);
-            try (var client =
-                    KeyValueClient.of(
-                            cluster.endpoints(), cluster.credentials(), REQUEST_TIMEOUT)) {
-                return action.run(cluster, new KeyRestorer(keys, client));
-            }
-        } catch (EtcdException failed) {
-            var unchanged = "Keys that were already written remain. Nothing else was changed.";
-            if (failed.kind() == EtcdException.Kind.DENIED) {
-                var text = String.valueOf(failed.getMessage());
-                try (var cluster = clusters.open(name)) {
-                    throw AccessDenied.of(cluster.spec(), text, unchanged);
-                }
-            }
-            throw ErrorCode.ETCD_TIMEOUT.error(
-                    "cluster %s did not respond: %s".formatted(name, failed.getMessage()),
-                    unchanged,
-                    journal.resumeCommand(name).comment("skips keys that are already restored"),
-                    failed);
-        }
     }
 }

@@ -24,7 +24,9 @@ import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestorePointResolver;
 import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.rebuild.RebuiltSnapshot;
 import dev.quorate.restore.rebuild.RestoreRepository;
+import dev.quorate.restore.rebuild.StagedInputs;
 
 import java.io.IOException;
 import java.util.Optional;
@@ -80,6 +82,13 @@ public final class TargetResolver {
                         branch.history(), history.uploadedTo(branch.history()), pending);
     }
 
+    /// Returns a resolver for a reader of keys.
+    public static TargetResolver forKeys(
+            TrustedHistory history, RestoreTarget target, ProgressListener progress)
+            throws IOException, InterruptedException {
+        return new TargetResolver(history, target, Optional.empty(), progress);
+    }
+
     /// A snapshot alone is always restorable, so it needs no branch.
     private static BranchSelector.Selection selectBranch(
             TrustedHistory history, RestoreTarget target) throws IOException, InterruptedException {
@@ -94,6 +103,11 @@ public final class TargetResolver {
                     RestoreTarget.BeforeDelete _ ->
                     history.select();
         };
+    }
+
+    /// Returns the backups of the selected branch.
+    public RestorableCatalog catalog() {
+        return catalog;
     }
 
     TrustedHistory history() {
@@ -144,7 +158,7 @@ public final class TargetResolver {
 
     /// Resolves a target for a reader of keys, to whom users and roles do not matter, and reports
     /// what a plan would show.
-    RestorePoint pointForKeys(ObjectDecoder decoder, ProgressListener progress)
+    public RestorePoint pointForKeys(ObjectDecoder decoder, ProgressListener progress)
             throws IOException, InterruptedException {
         RestorePoint point = resolve(decoder).orThrow();
         report(point, progress);
@@ -154,6 +168,22 @@ public final class TargetResolver {
                             .formatted(point.lost().last(), point.revision()));
         }
         return point;
+    }
+
+    /// Downloads and verifies the keys at a point. The caller closes the result.
+    public StagedInputs fetchKeys(RestorePoint point, ProgressListener progress)
+            throws IOException, InterruptedException {
+        try (var transfer = progress.transfer()) {
+            StagedInputs inputs =
+                    repository().forKeys().fetch(point.chain(), history.scratch(), transfer);
+            try {
+                var _ = RebuiltSnapshot.compare(inputs);
+                return inputs;
+            } catch (Throwable failed) {
+                inputs.close();
+                throw failed;
+            }
+        }
     }
 
     /// Reports what a plan would show, for a command that prints none.
@@ -272,7 +302,7 @@ public final class TargetResolver {
                 .orElse("");
     }
 
-    RestorePointResolver points() {
+    public RestorePointResolver points() {
         return new RestorePointResolver(
                 catalog,
                 repository().logSearch(history::scratch),

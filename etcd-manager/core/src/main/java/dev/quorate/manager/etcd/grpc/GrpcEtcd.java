@@ -6,6 +6,7 @@ import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.KeyClient;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.etcd.MemberMetrics;
@@ -344,5 +345,11 @@ public final class GrpcEtcd implements Etcd {
     @Override
     public WatchClient newWatchClient() {
         return new GrpcWatchClient(credentials);
+    }
+
+    @Override
+    public KeyClient newKeyClient(List<Endpoint> endpoints, Duration deadline)
+            throws EtcdException {
+        return KeyValueClient.of(endpoints, credentials, deadline);
     }
 }

@@ -71,6 +71,9 @@ final class GrpcFailures {
         if (isDeniedByServer(status) || isStaleToken(status)) {
             return EtcdException.Kind.DENIED;
         }
+        if (isTooLarge(status.getCode(), errorText)) {
+            return EtcdException.Kind.TOO_LARGE;
+        }
         return switch (status.getCode()) {
             case DEADLINE_EXCEEDED -> EtcdException.Kind.DEADLINE;
             case UNAUTHENTICATED, PERMISSION_DENIED -> EtcdException.Kind.DENIED;
@@ -90,6 +93,17 @@ final class GrpcFailures {
                     DATA_LOSS ->
                     EtcdException.Kind.OTHER;
         };
+    }
+
+    /// Recognizes `--max-txn-ops`, `--max-request-bytes`, and gRPC's limits on the server and on
+    /// this client.
+    private static boolean isTooLarge(Status.Code code, String errorText) {
+        if (code == Status.Code.RESOURCE_EXHAUSTED) {
+            return errorText.contains("larger than max")
+                    || errorText.contains("exceeds maximum size");
+        }
+        return errorText.equals("etcdserver: too many operations in txn request")
+                || errorText.equals("etcdserver: request is too large");
     }
 
     private static EtcdException.Kind unavailable(Status status, String errorText) {
@@ -149,7 +163,7 @@ final class GrpcFailures {
             case UNREACHABLE -> "cannot reach %s: %s".formatted(where, errorText(status));
             case UNTRUSTED, SERVER_CERTIFICATE_EXPIRED, TLS_FILES ->
                     "%s: %s".formatted(where, tlsFailure(status));
-            case DENIED, OUT_OF_RANGE, OTHER ->
+            case DENIED, OUT_OF_RANGE, TOO_LARGE, OTHER ->
                     "%s: %s: %s".formatted(where, call, errorText(status));
             case UNSUPPORTED ->
                     "%s: %s is not supported by this etcd version".formatted(where, call);

@@ -3,6 +3,7 @@ package dev.quorate.manager.etcd.grpc;
 import dev.quorate.Waiting;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.KeyClient;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
@@ -28,6 +29,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -41,7 +43,7 @@ import java.util.stream.Collectors;
 ///
 /// Every call has a deadline. A failed write may still have been applied, unless the kind of
 /// failure shows that etcd was never reached.
-public final class KeyValueClient implements AutoCloseable {
+public final class KeyValueClient implements KeyClient {
     /// The lowest key when used as a range start, and "no limit" when used as a range end.
     private static final ByteSequence ZERO = ByteSequence.from(new byte[1]);
 
@@ -168,16 +170,43 @@ public final class KeyValueClient implements AutoCloseable {
                 .map(Entry::of);
     }
 
-    /// Writes a value unless the key was modified concurrently.
-    ///
-    /// @param modRevision the expected mod revision; 0 if the key must not exist
-    /// @return whether the value was written
-    public boolean putUnlessChanged(byte[] key, byte[] value, long modRevision)
+    @Override
+    public List<Optional<Value>> read(List<byte[]> names)
             throws EtcdException, InterruptedException {
-        var name = ByteSequence.from(key);
-        var unchanged = new Cmp(name, Cmp.Op.EQUAL, CmpTarget.modRevision(modRevision));
-        var put = Op.put(name, ByteSequence.from(value), PutOption.DEFAULT);
-        return await("put", () -> keys.txn().If(unchanged).Then(put).commit()).isSucceeded();
+        Op[] reads =
+                names.stream()
+                        .map(name -> Op.get(ByteSequence.from(name), GetOption.DEFAULT))
+                        .toArray(Op[]::new);
+        return await("get", () -> keys.txn().Then(reads).commit()).getGetResponses().stream()
+                .map(response ->
+                        response.getKvs().stream().findFirst().map(KeyValueClient::valueOf))
+                .toList();
+    }
+
+    private static Value valueOf(KeyValue pair) {
+        return new Value(pair.getValue().getBytes(), pair.getModRevision(), pair.getLease());
+    }
+
+    @Override
+    public OptionalLong writeUnlessChanged(List<Write> writes)
+            throws EtcdException, InterruptedException {
+        var unchanged = new Cmp[writes.size()];
+        var changes = new Op[writes.size()];
+        for (int i = 0; i < changes.length; i++) {
+            Write write = writes.get(i);
+            var name = ByteSequence.from(write.key());
+            unchanged[i] = new Cmp(name, Cmp.Op.EQUAL, CmpTarget.modRevision(write.modRevision()));
+            if (write.value().isPresent()) {
+                changes[i] =
+                        Op.put(name, ByteSequence.from(write.value().get()), PutOption.DEFAULT);
+            } else {
+                changes[i] = Op.delete(name, DeleteOption.DEFAULT);
+            }
+        }
+        var response = await("write", () -> keys.txn().If(unchanged).Then(changes).commit());
+        return response.isSucceeded()
+                ? OptionalLong.of(response.getHeader().getRevision())
+                : OptionalLong.empty();
     }
 
     /// The revision of a put, and the mod revision that the key had before, or 0 if it did not

@@ -1,0 +1,196 @@
+package dev.quorate.app.revert;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
+import dev.quorate.TransferListener;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.TrustedHistory;
+import dev.quorate.app.restore.TargetResolver;
+import dev.quorate.backup.format.Agreement;
+import dev.quorate.backup.format.RevisionRange;
+import dev.quorate.backup.history.LiveRevision;
+import dev.quorate.backup.history.RecordedState;
+import dev.quorate.backup.kubernetes.ObjectDecoder;
+import dev.quorate.restore.keys.KeyPlan;
+import dev.quorate.restore.plan.RestorePoint;
+import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.rebuild.StagedInputs;
+import dev.quorate.restore.revert.ChangeSpan;
+import dev.quorate.restore.revert.ChangedKeys;
+import dev.quorate.restore.revert.RevertAdvice;
+import dev.quorate.restore.revert.RevertWindow;
+import dev.quorate.restore.revert.WindowBounds;
+import dev.quorate.restore.revert.WindowReader;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongPredicate;
+
+/// Plans one revert, and changes nothing:
+///
+/// 1. Check that the running cluster continues the backups.
+/// 2. Resolve the window to revisions, and read its changes.
+/// 3. Read the later changes, from the backups and from the cluster.
+/// 4. Read the values from before the window.
+/// 5. Compare each key with the cluster.
+///
+/// @param changed receives the keys, and belongs to the plan afterward
+record RevertPlanner(
+        TrustedHistory history,
+        RunningCluster cluster,
+        RevertRequest request,
+        ChangedKeys changed,
+        ProgressListener progress) {
+    RevertPlan plan() throws IOException, InterruptedException {
+        RevertPlan.Evidence evidence;
+        try (var transfer = progress.transfer()) {
+            evidence = readHistory(transfer);
+        }
+        RevertAdvice advice = evidence.advice();
+        if (changed.needsValuesBefore()) {
+            readValuesBefore(evidence.window().orElseThrow().revisions());
+        }
+        KeyPlan.Source wanted =
+                visitor ->
+                        changed.forEach(key -> {
+                            key.value()
+                                    .ifPresent(value ->
+                                            advice.requireNoKubernetesObject(key.key(), value));
+                            visitor.visit(key);
+                        });
+        try (var _ = progress.task("Comparing the keys with the cluster")) {
+            return new RevertPlan(
+                    request,
+                    evidence,
+                    KeyPlan.compare(
+                            wanted,
+                            request.selection().keys(),
+                            cluster.keys(),
+                            request.values(),
+                            history.scratch()));
+        }
+    }
+
+    private RevertPlan.Evidence readHistory(TransferListener transfer)
+            throws IOException, InterruptedException {
+        // Read first, so that `--until now` does not move while the archive catches up.
+        LiveRevision atStart = cluster.revision();
+        RevertWindow window = request.window();
+        LongPredicate included = _ -> true;
+        if (window instanceof RevertWindow.Operation(String id)) {
+            WrittenRevisions written = writtenBy(id);
+            window = written.extent();
+            included = written.revisions()::contains;
+        }
+
+        var resolver = new WindowResolver(history, request.selection(), progress, transfer);
+        if (!resolver.reaches(window) && awaitArchive()) {
+            resolver = new WindowResolver(history, request.selection(), progress, transfer);
+        }
+        long now = cluster.revision().revision();
+        requireSameHistory(resolver, now);
+        WindowBounds bounds = resolver.resolve(window, atStart.revision(), atStart.at());
+        return readChanges(
+                resolver, new WindowBounds(bounds.certain(), bounds.possible(), included), now);
+    }
+
+    private WrittenRevisions writtenBy(String id) throws IOException {
+        Optional<WrittenRevisions> written = WrittenRevisions.of(cluster.operations(), id);
+        if (written.isEmpty()) {
+            throw ErrorCode.NOT_FOUND.error(
+                    "the history of cluster %s has no revert %s that has written keys"
+                            .formatted(history.name(), id),
+                    Subcommand.CLUSTER_HISTORY.on(history.name()));
+        }
+        written.get().warnIfIncomplete(progress);
+        return written.get();
+    }
+
+    private boolean awaitArchive() throws IOException, InterruptedException {
+        try (var _ = progress.task("Waiting for the archive")) {
+            return history.awaitArchive().isPresent();
+        }
+    }
+
+    /// Equal IDs and revisions do not mean equal data, and the values of another history are wrong.
+    private void requireSameHistory(WindowResolver resolver, long live)
+            throws IOException, InterruptedException {
+        RecordedState end = resolver.end();
+        Agreement agreement = Agreement.DIFFERENT;
+        if (live >= end.revision()) {
+            try (var _ = progress.task("Comparing the cluster with its backups")) {
+                agreement = history.cluster().continues(end);
+            }
+        }
+        switch (agreement) {
+            case EQUAL -> {}
+            case DIFFERENT ->
+                    throw ErrorCode.WINDOW_NOT_IN_HISTORY.error(
+                            "cannot revert: cluster %s has another history than its backups, which end at revision %d; it was restored or re-created since"
+                                    .formatted(history.name(), end.revision()),
+                            Subcommand.BACKUP_NOW
+                                    .on(history.name())
+                                    .comment("backs up its present history")
+                                    .then(resolver.advice().log()));
+            case NOT_COMPARABLE ->
+                    throw resolver.advice()
+                            .notBackedUp(
+                                    "cannot confirm that cluster %s continues its backups, which end at revision %d"
+                                            .formatted(history.name(), end.revision()),
+                                    Remedy.repeat());
+        }
+    }
+
+    /// @param now the cluster's revision
+    private RevertPlan.Evidence readChanges(WindowResolver resolver, WindowBounds bounds, long now)
+            throws IOException, InterruptedException {
+        RevisionRange stored = resolver.running().current();
+        WindowReader reader = resolver.reader(bounds, changed);
+        reader.readWindow(ChangedKeys.keysMax());
+
+        boolean endsLater = bounds.possible().last() > stored.last();
+        if ((endsLater || changed.needsLaterChanges())
+                && !cluster.readChanges(stored.last(), now, reader::addLive)) {
+            throw resolver.advice()
+                    .notBackedUp(
+                            "cannot read the changes of %s, which the backups do not have yet"
+                                    .formatted(RevisionRange.text(stored.last() + 1, now)),
+                            Remedy.repeat());
+        }
+        Optional<ChangeSpan> span = reader.requireExact();
+        List<RevisionRange> unknown = changed.needsLaterChanges() ? reader.readLater() : List.of();
+        return new RevertPlan.Evidence(
+                span, changed, unknown, stored.lineage(), now, resolver.advice());
+    }
+
+    private void readValuesBefore(RevisionRange window) throws IOException, InterruptedException {
+        long before = window.first() - 1;
+        var resolver =
+                TargetResolver.forKeys(
+                        history,
+                        new RestoreTarget.Revision(before, Optional.of(window.lineage())),
+                        progress);
+        RestorePoint point;
+        try {
+            point = resolver.pointForKeys(ObjectDecoder.DEFAULT, progress);
+        } catch (OperatorException unreachable) {
+            // Its remedy names other targets, which a revert does not have.
+            throw unreachable
+                    .withProblem(
+                            "cannot read the values from before the window: "
+                                    + unreachable.problem())
+                    .withRemedy(Subcommand.BACKUP_STATUS.on(history.name()));
+        }
+        try (StagedInputs inputs = resolver.fetchKeys(point, progress)) {
+            if (!changed.addValuesBefore(inputs.rebuild(), request.selection())) {
+                throw ErrorCode.ARCHIVE_MISMATCH.error(
+                        "cannot revert: the window changes a key that does not exist at revision %d of the backups"
+                                .formatted(before),
+                        Subcommand.BACKUP_VERIFY.on(history.name()));
+            }
+        }
+    }
+}

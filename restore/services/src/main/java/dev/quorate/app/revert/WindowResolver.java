@@ -1,0 +1,135 @@
+package dev.quorate.app.revert;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.TransferListener;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.TrustedHistory;
+import dev.quorate.app.restore.TargetResolver;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.RevisionRange;
+import dev.quorate.backup.history.RecordedState;
+import dev.quorate.backup.inspect.ChangeSelection;
+import dev.quorate.backup.inspect.KeyHistory;
+import dev.quorate.restore.plan.NearestPoint;
+import dev.quorate.restore.plan.RestorableCatalog;
+import dev.quorate.restore.plan.RestorePointResolver.RevisionsAt;
+import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.revert.ChangedKeys;
+import dev.quorate.restore.revert.RevertAdvice;
+import dev.quorate.restore.revert.RevertWindow;
+import dev.quorate.restore.revert.RunningHistory;
+import dev.quorate.restore.revert.WindowBounds;
+import dev.quorate.restore.revert.WindowReader;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/// Resolves a window to revisions of the running cluster's history, from one listing of the
+/// backups.
+final class WindowResolver {
+    private final TargetResolver targets;
+    private final KeyHistory keys;
+    private final RunningHistory running;
+    private final RevertAdvice advice;
+
+    WindowResolver(
+            TrustedHistory history,
+            ChangeSelection selection,
+            ProgressListener progress,
+            TransferListener transfer)
+            throws IOException, InterruptedException {
+        this.targets = TargetResolver.forKeys(history, new RestoreTarget.Newest(), progress);
+        RestorableCatalog catalog = targets.catalog();
+        List<LineageId> lineages = catalog.lineages();
+        this.advice = new RevertAdvice(history.name(), selection, lineages.size() > 1);
+        if (lineages.isEmpty()) {
+            throw advice.notBackedUp(
+                    "cluster %s has no usable backup".formatted(history.name()), Remedy.repeat());
+        }
+        this.keys = history.keys(catalog.history(), transfer);
+        this.running = RunningHistory.of(catalog.history(), keys.timeline(), lineages.getFirst());
+    }
+
+    RunningHistory running() {
+        return running;
+    }
+
+    RevertAdvice advice() {
+        return advice;
+    }
+
+    /// Returns the newest state in the backups, which the running cluster must have passed through.
+    RecordedState end() {
+        return targets.catalog().history().states(running.current().lineage()).stream()
+                .max(RecordedState.BY_REVISION)
+                .orElseThrow();
+    }
+
+    /// Returns whether the backups reach the end of a window.
+    boolean reaches(RevertWindow window) throws IOException {
+        return switch (window) {
+            case RevertWindow.Times times ->
+                    targets.points().revisionsAt(times.until()).highest().isPresent();
+            case RevertWindow.Revisions revisions -> revisions.last() <= running.current().last();
+            case RevertWindow.Operation _ -> throw unresolved();
+        };
+    }
+
+    /// @param live the revision of the running cluster
+    /// @param liveAt when it was read
+    WindowBounds resolve(RevertWindow window, long live, Instant liveAt) throws IOException {
+        return switch (window) {
+            case RevertWindow.Times times -> resolveTimes(times, live, liveAt);
+            case RevertWindow.Revisions revisions -> resolveRevisions(revisions, live);
+            case RevertWindow.Operation _ -> throw unresolved();
+        };
+    }
+
+    private static IllegalArgumentException unresolved() {
+        return new IllegalArgumentException(
+                "only the cluster's history has the revisions of an operation");
+    }
+
+    private WindowBounds resolveTimes(RevertWindow.Times times, long live, Instant liveAt)
+            throws IOException {
+        // A change at exactly the start is inside.
+        RevisionsAt start = targets.points().revisionsAt(times.since().minusNanos(1));
+        RevisionsAt end = targets.points().revisionsAt(times.until());
+        var now = new NearestPoint(running.current().lineage(), live, Optional.of(liveAt));
+        Optional<WindowBounds> bounds = running.place(times, start, end, now);
+        if (bounds.isEmpty()) {
+            long first = start.highest().orElse(now).revision() + 1;
+            throw advice.acrossRestore(
+                    running.within(
+                            first, end.lowest().map(NearestPoint::revision).orElse(0L), live));
+        }
+        return bounds.get();
+    }
+
+    private WindowBounds resolveRevisions(RevertWindow.Revisions revisions, long live) {
+        Optional<WindowBounds> bounds = running.place(revisions, live);
+        if (bounds.isPresent()) {
+            return bounds.get();
+        }
+        List<RevisionRange> usable = running.within(revisions.first(), revisions.last(), live);
+        if (revisions.last() > live && !advice.severalLineages()) {
+            throw ErrorCode.TARGET_OUTSIDE_WINDOW.error(
+                    "revision %d does not exist: cluster %s is at revision %d"
+                            .formatted(revisions.last(), advice.cluster(), live),
+                    usable.isEmpty() ? advice.log() : advice.revert(usable.getLast()));
+        }
+        throw advice.acrossRestore(
+                revisions.lineage().isPresent()
+                        ? usable.stream()
+                                .filter(part -> part.lineage().equals(revisions.lineage().get()))
+                                .toList()
+                        : usable);
+    }
+
+    WindowReader reader(WindowBounds bounds, ChangedKeys changed) {
+        return new WindowReader(keys, running, bounds, advice, changed);
+    }
+}
