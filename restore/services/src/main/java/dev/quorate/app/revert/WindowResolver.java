@@ -24,6 +24,7 @@ import dev.quorate.restore.revert.WindowReader;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 
@@ -95,9 +96,11 @@ final class WindowResolver {
 
     private WindowBounds resolveTimes(RevertWindow.Times times, long live, Instant liveAt)
             throws IOException {
-        // A change at exactly the start is inside.
+        // A change at exactly either end is inside.
         RevisionsAt start = targets.points().revisionsAt(times.since().minusNanos(1));
-        RevisionsAt end = targets.points().revisionsAt(times.until());
+        // Output shows the time of a change to the millisecond, and the archive has finer ones.
+        Instant until = times.until().truncatedTo(ChronoUnit.MILLIS).plusNanos(999_999);
+        RevisionsAt end = targets.points().revisionsAt(until);
         var now = new NearestPoint(running.current().lineage(), live, Optional.of(liveAt));
         Optional<WindowBounds> bounds = running.place(times, start, end, now);
         if (bounds.isEmpty()) {
