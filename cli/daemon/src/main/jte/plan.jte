@@ -1,17 +1,26 @@
 @import dev.quorate.Text
 @param dev.quorate.app.activity.RestoreAdvice plan
 @param java.time.Instant now
-<%-- A Kubernetes incident says more than the keys that it deleted, so it comes first. --%>
-!{var kube = plan.commands().stream().filter(each -> each.restoresKubernetesObjects()).toList();}
-@for(var command : kube)
+<%-- An undo keeps all other changes, so it comes before a restore of the whole cluster. --%>
+!{var undos = plan.commands().stream().filter(each -> each.isUndo()).toList();}
+@for(var command : undos)
   <p><strong>${Text.printable(command.description())}:</strong></p>
+  @if(command.changes().isPresent())
+    @template.facts(Fact.changes(command.changes().get()))
+  @endif
   @template.command(command.command())
 @endfor
-@for(var burst : plan.deletions())
+@if(undos.stream().anyMatch(each -> each.changes().isPresent()))
+  <p class="muted">etcd records no writer, so a revert takes back every change to these keys in the window. It shows its plan before it writes.</p>
+@endif
+@for(var burst : plan.deletions().stream().filter(each -> each.revert().isEmpty()).toList())
   <p>
     <strong>${Text.number(burst.keys())} ${burst.keys() == 1 ? "key" : "keys"} deleted</strong> under <code>${burst.prefix().isEmpty() ? "any prefix" : Text.printable(burst.prefix())}</code>
     <small>${burst.timed() ? "from " + TimeRange.second(burst.from()) : "by " + TimeRange.second(burst.until())}, ${dev.quorate.backup.format.RevisionRange.text(burst.firstRevision(), burst.lastRevision())}</small>
   </p>
+@endfor
+@for(var note : plan.notes())
+  <p class="notice warn">${Text.printable(note)}</p>
 @endfor
 @if(plan.problem().isPresent())
   <p class="notice bad"><strong>No plan:</strong> ${Text.printable(plan.problem().get().text())}</p>
@@ -21,10 +30,7 @@
   <p class="muted">${String.join(" ", plan.point().get().explanation())}</p>
   <p><strong>Data loss if the whole cluster is restored:</strong> ${plan.point().get().loss()} <small>as of ${TimeRange.second(now)}</small></p>
 @endif
-@for(var note : plan.notes())
-  <p class="notice warn">${Text.printable(note)}</p>
-@endfor
-@for(var command : plan.commands().stream().filter(each -> !kube.contains(each)).toList())
+@for(var command : plan.commands().stream().filter(each -> !undos.contains(each)).toList())
   <p>${Text.printable(command.description())}:</p>
   @template.command(command.command())
 @endfor

@@ -6,9 +6,10 @@
 @param java.util.List<Lane> events
 @param dev.quorate.app.activity.BackupTimeline timeline
 @param TimeField field
-@param java.util.Optional<SpikeKind> spike = java.util.Optional.empty()
+@param RangeForm form = RangeForm.EMPTY
+@param java.util.Optional<PlanSubject> subject = java.util.Optional.empty()
 @param String selection
-!{var at = field.at();}
+!{var at = subject.map(PlanSubject::at);}
 @template.layout(frame = frame, content = @`
   @template.heading(frame, entry)
   @if(entry.status().isPresent())
@@ -54,28 +55,23 @@
   </section>
   <%-- A refresh keeps this element, because planning reads the backup store, and the operator may be typing. --%>
   <section id="plan" hx-preserve>
-    @if(at.isPresent() && spike.isPresent())
-      <h2>Undo the ${spike.get().text()} at ${TimeRange.minute(at.get())} UTC</h2>
-    @elseif(at.isPresent())
-      <h2>Restore plan for ${TimeRange.second(at.get())} UTC</h2>
+    @if(subject.isPresent())
+      <h2>${subject.get().title()}</h2>
+      <div class="stack" hx-get="/clusters/${entry.name()}/plan?${subject.get().query()}" hx-trigger="load" hx-request='{"timeout":120000}'><p class="muted">Reading the backup store…</p></div>
+      <h2>Another plan</h2>
     @else
-      <h2>Restore plan</h2>
-      <p class="muted">Enter a time, or click a point in the timeline or a spike of deletes, to see what a restore would lose and the command that runs it.</p>
+      <h2>Restore or revert</h2>
+      <p class="muted">Click a spike to get the command that reverts it, or any other point to see what a restore would lose. This page changes nothing.</p>
     @endif
-    <form action="/clusters/${entry.name()}/recovery#plan">
-      @for(var parameter : chart.range().parameters().entrySet())
-        <input type="hidden" name="${parameter.getKey()}" value="${parameter.getValue()}">
-      @endfor
-      <label for="time">Time (UTC)</label>
-      <input id="time" name="time" value="${Text.printable(field.text())}" placeholder="YYYY-MM-DD HH:MM:SS" required autocomplete="off" autocapitalize="off" spellcheck="false" aria-describedby="time-help" aria-invalid="${String.valueOf(field.problem().isPresent())}">
-      <button>Show plan</button>
-      <small id="time-help">For another time zone, add its name, such as Europe/Berlin. For 15 minutes ago, enter <span class="nowrap">now-15m</span>.</small>
-    </form>
-    @if(field.problem().isPresent())
-      @template.problem(field.problem().get(), dev.quorate.Remedy.NONE)
-    @elseif(at.isPresent())
-      <div class="stack" hx-get="/clusters/${entry.name()}/plan?${selection.substring(1)}" hx-trigger="load" hx-request='{"timeout":120000}'><p class="muted">Reading the backup store…</p></div>
-    @endif
+    @template.planForm(entry.name(), chart.range(), "Show restore plan", field.problem(), @`
+      @template.field("time", "Time (UTC)", field.text(), "YYYY-MM-DD HH:MM:SS", field.problem().isPresent())
+    `)
+    @template.planForm(entry.name(), chart.range(), "Show revert", form.problem(), @`
+      @template.field("since", "Since (UTC)", form.since().text(), "YYYY-MM-DD HH:MM:SS", form.since().problem().isPresent())
+      @template.field("until", "Until (UTC)", form.until().text(), "YYYY-MM-DD HH:MM:SS", form.until().problem().isPresent())
+      @template.field("prefix", "Key prefix", form.prefix(), "/app/", form.problem().isPresent() && form.prefix().isEmpty())
+    `)
+    <small>For another time zone, add its name, such as Europe/Berlin. For 15 minutes ago, enter <span class="nowrap">now-15m</span>.</small>
   </section>
   !{var gaps = timeline.gaps().reversed().stream().filter(gap -> !gap.intended()).toList();}
   @if(!gaps.isEmpty())

@@ -139,15 +139,40 @@ final class OpenApi {
                                     + " the backup store",
                             RestoreAdvice.class,
                             FROM,
-                            TO));
+                            TO),
+                    new Path(
+                            CLUSTER + "/put-plan",
+                            "putPlan",
+                            "The plan that undoes the highest spike of puts in a range; reads the"
+                                    + " backup store",
+                            RestoreAdvice.class,
+                            FROM,
+                            TO),
+                    new Path(
+                            CLUSTER + "/revert-plan",
+                            "revertPlan",
+                            "The command that reverts the changes under a prefix between two times,"
+                                    + " with its counts; reads the backup store",
+                            RestoreAdvice.class,
+                            new Parameter("since", "Start of the changes", true),
+                            new Parameter("until", "End of the changes", true),
+                            new Parameter(
+                                    "prefix",
+                                    "The key prefix, written as for `--prefix`",
+                                    true,
+                                    String.class)));
 
     private final Map<String, ObjectNode> schemas = new TreeMap<>();
 
     private record Path(
             String path, String id, String summary, Class<?> result, Parameter... parameters) {}
 
-    /// A query parameter, which is always a time.
-    private record Parameter(String name, String description, boolean required) {}
+    /// A query parameter, which is a time unless it names a type.
+    private record Parameter(String name, String description, boolean required, Class<?> type) {
+        Parameter(String name, String description, boolean required) {
+            this(name, description, required, Instant.class);
+        }
+    }
 
     private record BackupDays(List<BackupDay> items) {}
 
@@ -205,7 +230,7 @@ final class OpenApi {
                     .put("in", "query")
                     .put("description", each.description())
                     .put("required", each.required())
-                    .set("schema", schema(Instant.class));
+                    .set("schema", schema(each.type()));
         }
         var responses = operation.putObject("responses");
         responses.set("200", response("The result", path.result()));

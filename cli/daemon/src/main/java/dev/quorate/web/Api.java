@@ -90,12 +90,26 @@ public record Api(Services services, LiveStatus live, ActivityService activity) 
             case "/backup-days" -> new Items<>(activity.backupDays(name));
             case "/timeline" -> activity.timeline(name);
             case "/keys" -> activity.keys(name);
-            case "/restore-plan" ->
-                    activity.planAt(
-                            name, time(request, "at").orElseThrow(() -> invalid("at is missing")));
+            case "/restore-plan" -> activity.planAt(name, requiredTime(request, "at"));
             case "/deletion-plan" -> activity.planBeforeDeletions(name, from, to);
+            case "/put-plan" -> activity.planBeforePuts(name, from, to);
+            case "/revert-plan" ->
+                    activity.planRevert(
+                            name,
+                            requiredTime(request, "since"),
+                            requiredTime(request, "until"),
+                            request.parameter("prefix")
+                                    .orElseThrow(() ->
+                                            ErrorCode.USAGE.error(
+                                                    "invalid parameter: prefix is missing",
+                                                    Remedy.check(
+                                                            "pass a key prefix such as /app/"))));
             default -> throw notFound(request);
         };
+    }
+
+    private static Instant requiredTime(Request request, String parameter) {
+        return time(request, parameter).orElseThrow(() -> invalid(parameter + " is missing"));
     }
 
     private static Optional<Instant> time(Request request, String parameter) {

@@ -55,8 +55,17 @@ record ApiClient(int port, String token, String cluster) {
     }
 
     HttpResponse<String> send(String target) throws IOException, InterruptedException {
+        return request("/api/v1" + target);
+    }
+
+    /// Returns the HTML of a page of the dashboard.
+    String page(String target) throws IOException, InterruptedException {
+        return request(target).body();
+    }
+
+    private HttpResponse<String> request(String target) throws IOException, InterruptedException {
         var request =
-                HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/api/v1" + target))
+                HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + target))
                         .header("Authorization", "Bearer " + token)
                         .timeout(Duration.ofMinutes(1));
         try (var client = HttpClient.newHttpClient()) {

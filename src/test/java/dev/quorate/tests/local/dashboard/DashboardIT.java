@@ -3,6 +3,8 @@ package dev.quorate.tests.local.dashboard;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 
@@ -22,18 +24,22 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 import java.io.IOException;
+import java.net.URLEncoder;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
 
-/// Tests the dashboard and the API of a daemon whose cluster has had a mass deletion.
+/// Tests the dashboard and the API of a daemon whose cluster has had a bad script and a mass
+/// deletion.
 class DashboardIT {
     private static final Duration DEADLINE = Duration.ofMinutes(2);
     private static final int KEYS = 40;
+    private static final int JUNK = 12;
     private static final String HOSTILE = "/<img src=x onerror=alert(1)>/";
     private static final String VALUE = "secret-value-";
 
@@ -41,6 +47,9 @@ class DashboardIT {
 
     private static CreatedCluster cluster;
     private static ApiClient api;
+    private static Instant scriptStart;
+    private static Instant scriptRunning;
+    private static Instant scriptEnd;
 
     @BeforeAll
     static void deleteKeys() throws Exception {
@@ -58,6 +67,14 @@ class DashboardIT {
                 .atMost(DEADLINE)
                 .ignoreExceptions()
                 .until(DashboardIT::archived);
+        scriptStart = Instant.now().truncatedTo(ChronoUnit.MILLIS);
+        etcdctl("put", HOSTILE + "key", "overwritten");
+        scriptRunning = Instant.now();
+        for (int i = 0; i < JUNK; i++) {
+            etcdctl("put", HOSTILE + "junk" + i, VALUE);
+        }
+        await("the script is archived").atMost(DEADLINE).until(DashboardIT::archived);
+        scriptEnd = Instant.now().truncatedTo(ChronoUnit.MILLIS);
         etcdctl("del", "--prefix", "/orders/");
         await("the deletion is archived and counted")
                 .atMost(DEADLINE)
@@ -110,6 +127,7 @@ class DashboardIT {
 
             page.locator("header a", text("Recovery")).click();
             restoreDeletedKeys(page);
+            revertTypedRange(page);
             planTypedTime(page);
             assertThat(problems).isEmpty();
 
@@ -176,21 +194,80 @@ class DashboardIT {
 
     private static void restoreDeletedKeys(Page page) throws Exception {
         page.locator("#timeline svg a[href*='spike=deletes'] rect").click();
-        page.locator("#plan", text(KEYS + " keys deleted")).waitFor();
+        page.locator("#plan", text("Revert " + KEYS + " deletions under /orders/")).waitFor();
         var command = page.locator("#plan .command code").first().innerText();
         assertThat(etcdctl("get", "--prefix", "/orders/")).isBlank();
 
-        // The operator answers the confirmation prompt.
-        var shell = new ProcessBuilder("sh", "-c", command + " --yes").redirectErrorStream(true);
+        assertThat(command).matches("quorate revert -c shop --deleted /orders/ --revisions \\d+");
+
+        runInShell(command + " --yes");
+
+        assertThat(etcdctl("get", "--prefix", "/orders/", "--print-value-only").lines())
+                .containsExactlyInAnyOrderElementsOf(
+                        IntStream.range(0, KEYS).mapToObj(i -> VALUE + i).toList());
+    }
+
+    /// Runs a copied command. Its last option stands for the operator's answer to the prompt.
+    private static void runInShell(String command) throws Exception {
+        var shell = new ProcessBuilder("sh", "-c", command).redirectErrorStream(true);
         shell.environment().putAll(QUORATE.environment());
         shell.environment().put("PATH", Quorate.binDirectory() + ":" + System.getenv("PATH"));
         var process = shell.start();
         var output = process.inputReader().readAllAsString();
-
         assertThat(process.waitFor()).as("%s%n%s", command, output).isZero();
-        assertThat(etcdctl("get", "--prefix", "/orders/", "--print-value-only").lines())
-                .containsExactlyInAnyOrderElementsOf(
-                        IntStream.range(0, KEYS).mapToObj(i -> VALUE + i).toList());
+    }
+
+    private static void revertTypedRange(Page page) throws Exception {
+        page.locator("#since").fill(scriptStart.toString());
+        page.locator("#until").fill(scriptEnd.toString());
+        page.locator("#prefix").fill(HOSTILE);
+        page.keyboard().press("Enter");
+
+        page.locator("#plan", text("Revert the changes to keys under " + HOSTILE)).waitFor();
+        assertThat(page.locator("#plan .facts").innerText())
+                .containsSubsequence(
+                        "Created", JUNK + " keys", "Overwritten", "1 key", "Deleted", "0 keys");
+        assertThat(page.locator("img").count()).isZero();
+        runInShell(page.locator("#plan .command code").innerText() + " --confirm shop");
+
+        assertThat(etcdctl("get", "--prefix", HOSTILE).lines())
+                .containsExactly(HOSTILE + "key", VALUE);
+    }
+
+    @Test
+    void pageAndApiGiveTheSameRevertForARangeAndForASpikeOfPuts() throws Exception {
+        String query =
+                "?since=%s&until=%s&prefix=%s"
+                        .formatted(scriptStart, scriptEnd, URLEncoder.encode(HOSTILE, UTF_8));
+
+        JsonNode range = api.get("/clusters/{name}/revert-plan" + query, 200).at("/commands/0");
+        JsonNode spike =
+                api.get(
+                        "/clusters/{name}/put-plan?from=%s&to=%s"
+                                .formatted(scriptRunning, scriptEnd),
+                        200);
+
+        assertThat(range.at("/changes/keys").toString())
+                .isEqualTo("{\"created\":%d,\"overwritten\":1,\"deleted\":0}".formatted(JUNK));
+        assertThat(spike.path("commands")).contains(range);
+        String command = range.at("/command/0/text").asString();
+        assertThat(command)
+                .matches("quorate revert -c shop --prefix '/.x3cimg[^ <>]*' --revisions \\d+-\\d+");
+        assertThat(api.page("/clusters/shop/plan" + query).replace("&#39;", "'"))
+                .contains(command, JUNK + " keys")
+                .doesNotContain("<img", VALUE);
+    }
+
+    @Test
+    void rangeWithoutChangesHasNoCommand() throws Exception {
+        JsonNode plan =
+                api.get(
+                        "/clusters/{name}/revert-plan?since=%s&until=%s&prefix=/orders/"
+                                .formatted(scriptStart, scriptEnd),
+                        200);
+
+        assertThat(plan.path("commands")).isEmpty();
+        assertThat(plan.at("/notes/0").asString()).contains("no changes to keys under /orders/");
     }
 
     /// A refresh in the middle of typing must keep the text and the focus.
@@ -201,7 +278,8 @@ class DashboardIT {
         page.keyboard().type("-5s\n");
 
         page.waitForURL(url -> url.contains("time=now-5s"));
-        assertThat(page.locator("#plan h2").innerText()).matches("Restore plan for [-0-9: ]+ UTC");
+        assertThat(page.locator("#plan h2").first().innerText())
+                .matches("Restore plan for [-0-9: ]+ UTC");
     }
 
     private static Page.LocatorOptions text(String text) {
@@ -218,7 +296,7 @@ class DashboardIT {
 
         assertThat(paths).hasSizeGreaterThan(10);
         for (var path : paths) {
-            var body = api.get(path + "?at=" + Instant.now(), 200);
+            var body = api.get(path + everyParameter(), 200);
             assertThat(body.toString()).doesNotContain(VALUE);
         }
         assertThat(api.get("/clusters/{name}/deletion-plan", 200).at("/deletions/0/keys").asInt())
@@ -255,14 +333,26 @@ class DashboardIT {
                 .isEqualTo(QUORATE.run("cluster", "status", "nowhere", "-o", "json").json());
         for (var path : api.document().path("paths").propertyNames()) {
             if (path.contains("{name}")) {
-                unknown.get(path + "?at=" + Instant.now(), 404);
+                unknown.get(path + everyParameter(), 404);
             }
         }
 
         api.get("/clusters/{name}/activity?from=yesterday", 400);
         api.get("/clusters/{name}/activity?from=2999-01-01T00:00:00Z", 400);
         api.get("/clusters/{name}/restore-plan", 400);
+        api.get("/clusters/{name}/revert-plan?prefix=/&since=" + scriptStart, 400);
+        api.get(
+                "/clusters/{name}/revert-plan?since=%s&until=%s".formatted(scriptStart, scriptEnd),
+                400);
+        api.get(
+                "/clusters/{name}/revert-plan?prefix=/&since=%s&until=%s"
+                        .formatted(scriptEnd, scriptStart),
+                400);
         assertThat(api.send("/clusters/shop/values").body()).contains("NOT_FOUND");
+    }
+
+    private static String everyParameter() {
+        return "?at=%s&since=%s&until=%s&prefix=/".formatted(Instant.now(), scriptStart, scriptEnd);
     }
 
     private static int statusOf(Page page, String url) {

@@ -18,6 +18,7 @@ import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.etcd.grpc.TestKeys;
+import dev.quorate.tests.support.CreatedCluster;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.TestServices;
 
@@ -122,6 +123,8 @@ class ActivityIT {
             assertThat(plan.deletions())
                     .extracting(DeletionBurst::prefix, DeletionBurst::keys)
                     .containsExactly(tuple("/customers/eu/", 20L));
+            assertThat(plan.commands().getFirst().command().text())
+                    .isEqualTo("quorate revert -c dev --deleted /customers/eu/ --revisions 32-51");
             assertThat(plan.point().orElseThrow().revision()).isEqualTo(31);
             assertThat(plan.point().orElseThrow().loss())
                     .startsWith("revisions 32 to 53 (22 changes)");
@@ -159,6 +162,41 @@ class ActivityIT {
     }
 
     @Test
+    void revertOfADeletionLeavesAnUnrelatedDeletionAndAnUpdateJustBeforeIt() throws Exception {
+        quorate.create(NAME, 1, "3.6.16");
+        quorate.start("daemon", "run", "--listen", "off");
+        var activity = services().activity(AgeIdentities.NONE);
+        try (var cluster = services().clusters().open(NAME);
+                var keys =
+                        KeyValueClient.of(cluster.endpoints(), cluster.credentials(), DEADLINE)) {
+            awaitArchived(cluster, 1);
+            for (String key : List.of("/unrelated", "/app/old", "/app/a", "/app/b", "/app/c")) {
+                keys.put(key, VALUE);
+            }
+            quorate.succeed("backup", "now", "-c", NAME);
+            keys.delete("/unrelated");
+            keys.delete("/app/old");
+            long updated = keys.put("/app/a", "newer".getBytes(UTF_8));
+            CreatedCluster dev = quorate.cluster(NAME, "3.6.16");
+            dev.etcdctl(dev.endpoints().getFirst(), "del", "--prefix", "/app/");
+            awaitArchived(cluster, updated + 1);
+            until(() -> total(activity, Writes::deletes), deletes -> deletes == 5);
+
+            var command =
+                    activity.planBeforeDeletions(NAME, start, Instant.now()).commands().getFirst();
+
+            assertThat(command.description()).startsWith("Revert 3 deletions under /app/");
+            assertThat(command.command().text())
+                    .isEqualTo(
+                            "quorate revert -c dev --deleted /app/ --revisions " + (updated + 1));
+            run(command);
+            assertThat(TestKeys.get(keys, "/app/a")).contains("newer".getBytes(UTF_8));
+            assertThat(TestKeys.get(keys, "/app/old")).isEmpty();
+            assertThat(TestKeys.count(keys, "/")).isEqualTo(3);
+        }
+    }
+
+    @Test
     void plansForAllBurstsOfAnIncident() throws Exception {
         quorate.create(NAME, 1, "3.6.16");
         quorate.start("daemon", "run", "--listen", "off");
@@ -191,14 +229,17 @@ class ActivityIT {
             var plan = activity.planBeforeDeletions(NAME, start, Instant.now());
 
             assertThat(plan.point().orElseThrow().revision()).isEqualTo(before);
-            assertThat(plan.notes())
-                    .contains("2 smaller bursts of deletions not shown.")
-                    .anyMatch(note -> note.contains("whole keyspace"));
+            assertThat(plan.notes()).contains("2 smaller bursts of deletions not shown.");
+            // A revert refuses the prefix of Kubernetes, although these keys are not its objects.
             assertThat(plan.commands().getFirst().description())
-                    .contains("/registry/pods/shop/", "had a lease", "deleted on purpose");
+                    .contains("/registry/pods/shop/", "cannot be reverted", "had a lease");
             assertThat(plan.commands())
                     .filteredOn(each -> each.command().text().contains("restore keys"))
-                    .hasSize(10);
+                    .hasSize(9);
+            assertThat(plan.commands().get(1).command().text())
+                    .isEqualTo(
+                            "quorate revert -c dev --deleted '' --revisions %d-%d"
+                                    .formatted(before + 11, before + 12));
             run(plan.commands().getFirst());
             run(plan.commands().get(2));
             assertThat(TestKeys.count(keys, "/registry/")).isEqualTo(4);
@@ -245,8 +286,22 @@ class ActivityIT {
         assertThat(plan.deletions()).isEmpty();
         assertThat(plan.point().orElseThrow().revision()).isLessThanOrEqualTo(31);
         assertThat(plan.commands())
-                .hasSize(2)
+                .hasSize(3)
                 .allMatch(command -> command.command().text().contains("--identity FILE"));
+        assertThat(plan.commands().getFirst().command().text())
+                .matches(
+                        "quorate revert -c dev --deleted '' --since \\S+ --until \\S+ --dry-run"
+                                + " .*");
+        assertThat(
+                        locked.planBeforePuts(NAME, start, Instant.now())
+                                .commands()
+                                .getFirst()
+                                .command()
+                                .text())
+                .matches(
+                        "quorate revert -c dev --prefix '' --since \\S+ --until \\S+ --dry-run .*");
+        revertWithTheOperatorsIdentity(
+                locked.planRevert(NAME, start, Instant.now(), "/customers/"), age.identity());
         assertThat(unlocked.planBeforeDeletions(NAME, start, Instant.now()).deletions())
                 .extracting(DeletionBurst::keys)
                 .containsExactly(20L);
@@ -269,5 +324,20 @@ class ActivityIT {
                         "age -d -i '%s' \"$(find '%s' -name escrow.age)\" | tar -xO"
                                 .formatted(age.recovery(), quorate.stateRoot()));
         assertThat(escrow).contains("EtcdCluster").doesNotContain("customers");
+    }
+
+    private void revertWithTheOperatorsIdentity(RestoreAdvice plan, Path identity) {
+        RestoreAdvice.Command command = plan.commands().getFirst();
+        assertThat(command.changes()).isEmpty();
+        assertThat(plan.notes())
+                .anyMatch(note -> note.contains("plan of the command shows the counts"));
+        String text = command.command().text();
+        assertThat(text)
+                .matches(
+                        "quorate revert -c dev --prefix /customers/ --since \\S+ --until \\S+"
+                                + " --identity FILE");
+        String arguments = text.replace("quorate ", "").replace("FILE", identity.toString());
+        assertThat(quorate.succeed((arguments + " --dry-run").split(" ")).out())
+                .contains("/customers/");
     }
 }

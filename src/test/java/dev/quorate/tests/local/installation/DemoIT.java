@@ -71,7 +71,7 @@ class DemoIT {
                                     "keys",
                                     "/heartbeats/",
                                     "deletion-plan",
-                                    "--prefix /customers/eu/")
+                                    "--deleted /customers/eu/ --revisions ")
                             .entrySet()) {
                 var request =
                         HttpRequest.newBuilder(

@@ -147,7 +147,7 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
                 }
                 if (kind.peak(writes) > 0) {
                     time = kind.peakAt(writes);
-                    url = spikeUrl(kind, time);
+                    url = url(new PlanSubject.Spike(kind, time));
                 }
             }
             String tooltip = TimeRange.minute(time) + ": " + text;
@@ -252,7 +252,7 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
     private Link spike(SpikeKind kind, Writes writes) {
         Instant minute = kind.peakAt(writes);
         String text = Text.number(kind.peak(writes)) + " at " + TimeRange.minute(minute);
-        return new Link(text, spikeUrl(kind, minute), false);
+        return new Link(text, url(new PlanSubject.Spike(kind, minute)), false);
     }
 
     List<Lane> recovery(BackupTimeline timeline) {
@@ -386,12 +386,11 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
     }
 
     String planUrl(Instant time) {
-        return "%s?%s&at=%s#plan".formatted(recoveryUrl, range.query(), time);
+        return url(new PlanSubject.Point(time));
     }
 
-    private String spikeUrl(SpikeKind kind, Instant minute) {
-        return "%s?%s&at=%s&spike=%s#plan"
-                .formatted(recoveryUrl, range.query(), minute, kind.text());
+    private String url(PlanSubject subject) {
+        return "%s?%s&%s#plan".formatted(recoveryUrl, range.query(), subject.query());
     }
 
     Box box(Bucket bucket, double level, String style) {

@@ -11,6 +11,7 @@ import dev.quorate.app.status.model.MemberStatus;
 import dev.quorate.app.status.model.Slowdown;
 import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.restore.revert.ChangeSpan;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -76,6 +77,25 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
                         Text.number(keys),
                         keys == 1 ? "key" : "keys",
                         TimeRange.minute(snapshot.takenAt()));
+    }
+
+    static List<Fact> changes(RestoreAdvice.Changes changes) {
+        ChangeSpan window = changes.window();
+        String end = TimeRange.second(window.notAfter()) + " UTC";
+        return List.of(
+                new Fact("Created", Text.count(changes.keys().created(), "key"), "to delete"),
+                new Fact(
+                        "Overwritten",
+                        Text.count(changes.keys().overwritten(), "key"),
+                        "to set back"),
+                new Fact("Deleted", Text.count(changes.keys().deleted(), "key"), "to restore"),
+                new Fact(
+                        "Window",
+                        window.revisions().text(),
+                        window.notBefore()
+                                        .map(start -> TimeRange.second(start) + " to ")
+                                        .orElse("until ")
+                                + end));
     }
 
     static List<Fact> plan(RestoreAdvice.Point point) {

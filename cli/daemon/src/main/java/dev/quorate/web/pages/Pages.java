@@ -147,18 +147,19 @@ public record Pages(
     private Response recovery(LiveStatus.Entry entry, Request request) throws IOException {
         var timeline = activity.timeline(entry.name());
         var chart = chart(entry, backupsSince(timeline), request);
-        var field = TimeField.of(request, now());
-        Optional<SpikeKind> spike = SpikeKind.of(request);
-        String selection =
-                field.at()
-                        .map(time ->
-                                "&at="
-                                        + time
-                                        + spike.map(kind -> "&spike=" + kind.text()).orElse(""))
-                        .orElse("");
+        Instant now = now();
+        Optional<PlanSubject> subject = PlanSubject.of(request, now);
+        TimeField field = TimeField.of(request, now);
+        RangeForm form = RangeForm.EMPTY;
+        if (RangeForm.isSubmitted(request)) {
+            form = RangeForm.of(request, now);
+        } else if (subject.orElse(null) instanceof PlanSubject.Spike spike) {
+            form = RangeForm.around(spike, now);
+        }
+        String selection = subject.map(each -> "&" + each.query()).orElse("");
         var frame = frame(entry, "Recovery", "?" + chart.range().query() + selection);
         return render(
-                field.problem().isEmpty() ? 200 : 400,
+                field.problem().isEmpty() && form.problem().isEmpty() ? 200 : 400,
                 "recovery",
                 Map.of(
                         "frame",
@@ -173,22 +174,22 @@ public record Pages(
                         events(entry, chart, activity.history(entry.name()).items().reversed()),
                         "field",
                         field,
-                        "spike",
-                        spike,
+                        "form",
+                        form,
+                        "subject",
+                        subject,
                         "selection",
                         selection));
     }
 
-    /// Plans a restore of the time `at` or, with `spike`, how to undo the spike in that minute.
     private Response plan(String name, Request request) throws InterruptedException {
-        var at = TimeRange.instant(request, "at").orElse(now());
-        Optional<SpikeKind> spike = SpikeKind.of(request);
+        Optional<PlanSubject> subject = PlanSubject.of(request, now());
+        if (subject.isEmpty()) {
+            return notFound();
+        }
         try {
-            var plan =
-                    spike.isPresent()
-                            ? activity.planBeforeDeletions(name, at, at.plusSeconds(60))
-                            : activity.planAt(name, at);
-            return render(200, "plan", Map.of("plan", plan, "now", now()));
+            return render(
+                    200, "plan", Map.of("plan", subject.get().plan(activity, name), "now", now()));
         } catch (OperatorException | IOException | UncheckedIOException e) {
             // htmx shows only successful responses.
             var error = Errors.toOperatorException(e);

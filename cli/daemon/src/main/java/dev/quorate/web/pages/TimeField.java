@@ -7,7 +7,7 @@ import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Optional;
 
-/// The field for the time of a restore plan.
+/// A field for a time.
 ///
 /// @param text what the field shows
 /// @param at the selected time; empty if there is none, or the text is invalid
@@ -19,14 +19,17 @@ record TimeField(String text, Optional<Instant> at, Optional<String> problem) {
     static TimeField of(Request request, Instant now) {
         Optional<String> typed = request.parameter("time");
         if (typed.isPresent()) {
-            return parse(typed.get().strip(), now);
+            return parse(typed.get(), now);
         }
-        return TimeRange.instant(request, "at")
-                .map(at -> valid(TimeRange.second(at), at))
-                .orElse(EMPTY);
+        return TimeRange.instant(request, "at").map(TimeField::of).orElse(EMPTY);
     }
 
-    private static TimeField parse(String text, Instant now) {
+    static TimeField of(Instant at) {
+        return valid(TimeRange.second(at), at);
+    }
+
+    static TimeField parse(String typed, Instant now) {
+        String text = typed.strip();
         try {
             Instant at = Instant.ofEpochMilli(TimePoint.parseUtc(text, now).toEpochMilli());
             if (at.isAfter(now)) {

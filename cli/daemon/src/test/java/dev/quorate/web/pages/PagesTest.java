@@ -239,6 +239,7 @@ class PagesTest {
             String html = get(url);
             assertThat(url).endsWith(selection);
             assertThat(link(html, label)).endsWith(selection);
+            assertThat(html).contains("name=\"since\" value=\"" + TimeRange.second(minute));
             assertThat(html)
                     .contains(
                             "class=\"cursor\"",
@@ -553,6 +554,47 @@ class PagesTest {
         assertThat(body(response))
                 .contains("name=\"time\" value=\"" + typed.replace("<", "&lt;"))
                 .doesNotContain("/plan?", "<script>");
+    }
+
+    @Test
+    void typedRangeSelectsARevertThatARefreshDoesNotMoveAndKeepsThePrefixAsText() throws Exception {
+        new TestState(stateRoot).register("dev");
+        String prefix = URLEncoder.encode("/a&at=x#\"" + MARKUP, StandardCharsets.UTF_8);
+
+        String html =
+                get(
+                        "/clusters/dev/recovery?range=1h&since=now-30m&until=2026-03-01+11:31&prefix="
+                                + prefix);
+
+        String query = "since=2026-03-01T11:30:00Z&until=2026-03-01T11:31:00Z&prefix=" + prefix;
+        assertThat(text(html))
+                .contains("Revert the changes from 2026-03-01 11:30:00 to 2026-03-01 11:31:00 UTC");
+        assertThat(html.replace("&amp;", "&"))
+                .contains(
+                        "hx-get=\"/clusters/dev/plan?" + query + "\"",
+                        "hx-get=\"/clusters/dev/recovery?range=1h&" + query + "\"")
+                .doesNotContain("<script>");
+        assertThat(link(html, "Zoom in"))
+                .isEqualTo("?from=2026-03-01T11:22:00Z&to=2026-03-01T11:37:00Z&" + query);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "recovery?since=noon&until=now&prefix=/a/, is not a valid time",
+        "recovery?since=now-5m&until=&prefix=/a/, is not a valid time",
+        "recovery?since=now-5m&until=2026-03-01+12:30&prefix=/a/, is in the future",
+        "recovery?since=now-5m&until=now-1m&prefix=, the prefix is missing",
+        "recovery?at=2026-03-01T11:30:00Z&spike=reads, expected deletes or puts",
+        "plan?since=now-1m&until=now-5m&prefix=/a/, must be before until",
+        "plan?since=now-5m&until=now-1m&prefix=/a%5Cq, invalid escape"
+    })
+    void invalidRangeGetsItsProblemAndNoCommand(String page, String problem) throws Exception {
+        new TestState(stateRoot).register("dev");
+
+        String html = get("/clusters/dev/" + page);
+
+        assertThat(text(html)).containsSubsequence("Error:", problem);
+        assertThat(html).doesNotContain("/plan?", "quorate revert");
     }
 
     private Response submitTime(String typed) throws Exception {

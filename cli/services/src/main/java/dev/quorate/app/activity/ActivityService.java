@@ -1,7 +1,10 @@
 package dev.quorate.app.activity;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.KeyText;
+import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
+import dev.quorate.Text;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
@@ -12,8 +15,11 @@ import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.app.cluster.OperationService;
 import dev.quorate.app.kube.KubeDeletionService;
 import dev.quorate.app.restore.RestoreService;
+import dev.quorate.app.revert.RevertService;
 import dev.quorate.app.status.FactReader;
 import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.inspect.ChangeSelection;
+import dev.quorate.backup.inspect.KeyScope;
 
 import org.jspecify.annotations.Nullable;
 
@@ -28,8 +34,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 
-/// Answers queries about the history of clusters. Only the two restore plans wait for the backup
-/// store; all other methods read local files. An unknown cluster causes an `OperatorException`.
+/// Answers queries about the history of clusters. Only the plans wait for the backup store; all
+/// other methods read local files. An unknown cluster causes an `OperatorException`.
 ///
 /// The service is thread-safe. Use one instance per process, because it caches key sizes.
 public final class ActivityService {
@@ -43,6 +49,7 @@ public final class ActivityService {
     private final Function<BackupScope, BackupService> backups;
     private final Function<TrustedHistory, KeyHistoryService> histories;
     private final Function<TrustedHistory, KubeDeletionService> deletions;
+    private final Function<TrustedHistory, RevertService> reverts;
     private final AgeIdentities identities;
     private final Map<String, KeyAnalyzer> analyzers = new ConcurrentHashMap<>();
     private final Semaphore downloads = new Semaphore(1);
@@ -60,11 +67,14 @@ public final class ActivityService {
             Function<BackupScope, BackupService> backups,
             Function<TrustedHistory, KeyHistoryService> histories,
             Function<TrustedHistory, KubeDeletionService> deletions,
+            Function<TrustedHistory, RevertService> reverts,
             AgeIdentities identities) {
+
         this.restores = restores;
         this.backups = backups;
         this.histories = histories;
         this.deletions = deletions;
+        this.reverts = reverts;
         this.clusters = clusters;
         this.repositories = repositories;
         this.operations = operations;
@@ -172,6 +182,39 @@ public final class ActivityService {
         return plan(cluster, planner -> planner.beforeDeletions(from, to));
     }
 
+    /// Plans how to undo the highest spike of puts in a time range. This reads the backup store, so
+    /// do not poll it.
+    ///
+    /// @param to exclusive
+    public RestoreAdvice planBeforePuts(String cluster, Instant from, Instant to)
+            throws IOException, InterruptedException {
+        return plan(cluster, planner -> planner.beforePuts(from, to));
+    }
+
+    /// Gives the command that reverts the changes under a prefix between two times, with its
+    /// counts. This reads the backup store, so do not poll it.
+    ///
+    /// @param prefix with the escapes of `--prefix`
+    public RestoreAdvice planRevert(String cluster, Instant since, Instant until, String prefix)
+            throws IOException, InterruptedException {
+        if (!since.isBefore(until)) {
+            throw ErrorCode.USAGE.error(
+                    "since (%s) must be before until (%s)"
+                            .formatted(Text.exactTime(since), Text.exactTime(until)),
+                    Remedy.NONE);
+        }
+        ChangeSelection selection = ChangeSelection.of(parsePrefix(prefix));
+        return plan(cluster, planner -> planner.revert(selection, since, until));
+    }
+
+    private static KeyScope parsePrefix(String text) {
+        try {
+            return new KeyScope.Prefix(KeyText.parse(text));
+        } catch (IllegalArgumentException malformed) {
+            throw ErrorCode.USAGE.error(String.valueOf(malformed.getMessage()), Remedy.NONE);
+        }
+    }
+
     interface Planning {
         RestoreAdvice with(RestoreAdvisor planner) throws IOException, InterruptedException;
     }
@@ -201,6 +244,7 @@ public final class ActivityService {
                 history,
                 restores.apply(scope),
                 histories.apply(history),
-                deletions.apply(history));
+                deletions.apply(history),
+                reverts.apply(history));
     }
 }

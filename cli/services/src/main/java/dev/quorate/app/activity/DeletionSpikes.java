@@ -128,13 +128,13 @@ public final class DeletionSpikes {
             return 0;
         }
         long covered = minute.late() > 0 ? minute.number() - baseline.getFirst().number() : 1;
-        return RestoreAdvisor.steadyRate(baseline) * covered;
+        return MinuteSpike.steadyRate(baseline, Minute::deletes) * covered;
     }
 
     /// Includes the minutes in which the deletion may have begun slowly.
     private long firstRevision(Minute minute, List<Minute> baseline) {
         var newestFirst = new ArrayList<>(List.of(minute));
         baseline.stream().filter(each -> each.number() > reported).forEach(newestFirst::add);
-        return RestoreAdvisor.edge(newestFirst, minute).firstRevision();
+        return MinuteSpike.edge(newestFirst, minute, Minute::deletes).firstRevision();
     }
 }

@@ -10,6 +10,7 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.activity.MinuteFile.Minute;
+import dev.quorate.app.activity.RestoreAdvice.Changes;
 import dev.quorate.app.activity.RestoreAdvice.Command;
 import dev.quorate.app.backup.DeletionBurst;
 import dev.quorate.app.backup.KeyHistoryService;
@@ -18,21 +19,28 @@ import dev.quorate.app.kube.KubeDeletionService;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.restore.UnreachableTarget;
+import dev.quorate.app.revert.RevertService;
 import dev.quorate.app.status.model.DaemonRecipients;
 import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.RevisionRange;
+import dev.quorate.backup.inspect.ChangeSelection;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.MassDeletionDetector;
+import dev.quorate.backup.inspect.TimelinePart;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.revert.RevertWindow;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 
@@ -42,21 +50,25 @@ final class RestoreAdvisor {
     private static final Duration QUIET_PERIOD = Duration.ofSeconds(10);
 
     private static final int BURSTS_MAX = 10;
-    private static final int BASELINE_MINUTES = 5;
+
+    private static final String PREVIEW =
+            "Count the changes by prefix. To revert some, narrow the prefix and remove --dry-run";
+
+    private static final String NO_COUNTS =
+            "The daemon has no identity for these encrypted backups, so it cannot read the changes."
+                    + " The plan of the command shows the counts.";
 
     /// The longest pause within an incident. Kubernetes deletes pods after a grace period of 30s.
     private static final Duration INCIDENT_PAUSE = Duration.ofSeconds(40);
 
-    /// Limits how much of the archive one request reads on each side of a spike.
-    private static final int SPIKE_MINUTES_MAX = 30;
-
     private final RestoreService service;
     private final KeyHistoryService history;
     private final KubeDeletionService kubeDeletions;
+    private final RevertAdvisor reverts;
     private final TrustedHistory stored;
-    private final boolean hasIdentity;
+
     private final Cluster cluster;
-    private final boolean encrypted;
+    private final boolean lacksIdentity;
     private final NeededKey key;
     private final List<Command> commands = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
@@ -69,15 +81,19 @@ final class RestoreAdvisor {
             TrustedHistory stored,
             RestoreService service,
             KeyHistoryService history,
-            KubeDeletionService kubeDeletions)
+            KubeDeletionService kubeDeletions,
+            RevertService reverts)
             throws IOException {
+        this.reverts = new RevertAdvisor(cluster.name(), history, reverts);
         this.service = service;
         this.stored = stored;
-        this.hasIdentity = identities.any();
+
         this.history = history;
         this.kubeDeletions = kubeDeletions;
         this.cluster = cluster;
-        this.encrypted = !cluster.recipients().isEmpty();
+        this.lacksIdentity =
+                !cluster.recipients().isEmpty()
+                        && !DaemonRecipients.of(identities).canRead(cluster.recipients());
         this.key =
                 DaemonRecipients.of(identities)
                         .adviceFor(
@@ -102,8 +118,7 @@ final class RestoreAdvisor {
     /// @throws OperatorException `failed`, if it has another cause
     private RestoreAdvice withoutIdentity(OperatorException failed, Remedy plan)
             throws IOException {
-        if (failed.code() != ErrorCode.IDENTITY_NEEDED
-                && failed.code() != ErrorCode.WRONG_IDENTITY) {
+        if (!needsIdentity(failed)) {
             throw failed;
         }
         notes.add(
@@ -111,50 +126,162 @@ final class RestoreAdvisor {
                         + " restore.");
         List<String> missing = NeededKey.ofOperator(cluster.state().hasRecoveryKit()).option();
         commands.add(new Command("Plan a restore of the whole cluster", plan.withAll(missing)));
+        return withoutPoint();
+    }
+
+    private static boolean needsIdentity(OperatorException failed) {
+        return failed.code() == ErrorCode.IDENTITY_NEEDED
+                || failed.code() == ErrorCode.WRONG_IDENTITY;
+    }
+
+    private RestoreAdvice withoutPoint() {
         return new RestoreAdvice(Optional.empty(), Optional.empty(), deletions, commands, notes);
+    }
+
+    RestoreAdvice revert(ChangeSelection selection, Instant since, Instant until)
+            throws IOException, InterruptedException {
+        if (!lacksIdentity) {
+            try {
+                addCounted(selection, new RevertWindow.Times(since, until));
+                return withoutPoint();
+            } catch (OperatorException refused) {
+                if (!needsIdentity(refused)) {
+                    throw refused.withRemedy(withKey(refused.remedy()));
+                }
+            }
+        }
+        notes.add(NO_COUNTS);
+        commands.add(
+                command(
+                        RevertAdvisor.describe(selection),
+                        reverts.uncounted(selection, since, until)));
+        return withoutPoint();
+    }
+
+    private void addCounted(ChangeSelection selection, RevertWindow window)
+            throws IOException, InterruptedException {
+        Optional<Command> counted = reverts.counted(selection, window);
+        if (counted.isEmpty()) {
+            notes.add(
+                    "There were no changes to %s in this interval."
+                            .formatted(selection.keys().text()));
+            return;
+        }
+        Command found = counted.get();
+        commands.add(new Command(found.description(), withKey(found.command()), found.changes()));
+        if (found.changes().filter(Changes::complete).isEmpty()) {
+            notes.add(
+                    "The backups end before this interval does, so its latest changes are not"
+                            + " counted. The plan of the command includes them.");
+        }
+    }
+
+    RestoreAdvice beforePuts(Instant from, Instant to) throws IOException, InterruptedException {
+        Optional<MinuteSpike> found =
+                MinuteSpike.highest(MinuteFile.of(cluster.state()), from, to, Minute::puts);
+        if (found.isEmpty()) {
+            notes.add("No puts were recorded in this interval.");
+            return at(from);
+        }
+        MinuteSpike spike = found.get();
+        noteLateChanges(spike);
+        if (lacksIdentity) {
+            addUnreadable(ChangeSelection.of(KeyScope.all()), spike);
+            return planRevision(spike, spike.first().firstRevision() - 1);
+        }
+        var gaps = new LinkedHashSet<TimelinePart.Missing>();
+        List<WriteBurst> bursts = reverts.bursts(spike, gaps::add);
+        gaps.forEach(gap -> noteGap(gap.revisions(), gap.reasons()));
+        if (bursts.isEmpty()) {
+            notes.add(
+                    "No writes stand out from the steady rate in the %s of this minute."
+                            .formatted(Text.count(spike.peak().puts(), "put")));
+            commands.add(
+                    command(
+                            PREVIEW,
+                            reverts.preview(
+                                    ChangeSelection.of(KeyScope.all()),
+                                    spike.peak(),
+                                    spike.peak(),
+                                    now())));
+        }
+        for (WriteBurst burst : bursts) {
+            addBurst(burst);
+        }
+        long first =
+                bursts.stream()
+                        .mapToLong(burst -> burst.revisions().first())
+                        .min()
+                        .orElse(spike.peak().firstRevision());
+        return planRevision(spike, first - 1);
+    }
+
+    /// A refusal of one burst leaves the others and the restore of the whole cluster.
+    private void addBurst(WriteBurst burst) throws IOException, InterruptedException {
+        RevisionRange range = burst.revisions();
+        try {
+            addCounted(
+                    burst.selection(),
+                    new RevertWindow.Revisions(
+                            Optional.of(range.lineage()), range.first(), range.last()));
+        } catch (OperatorException refused) {
+            String keys = burst.selection().keys().text();
+            notes.add("No revert of %s: %s.".formatted(keys, refused.problem()));
+            Command next = command("Instead of a revert", refused.remedy());
+            if (!commands.contains(next)) {
+                commands.add(next);
+            }
+        }
+    }
+
+    /// The prefix is unknown, so the command must not write anything as it is printed.
+    private void addUnreadable(ChangeSelection all, MinuteSpike spike) {
+        notes.add(NO_COUNTS + " The restore plan is for a revision shortly before the spike.");
+        commands.add(command(PREVIEW, reverts.preview(all, spike.first(), spike.last(), now())));
+    }
+
+    private Instant now() {
+        return stored.clock().instant();
+    }
+
+    private void noteLateChanges(MinuteSpike spike) {
+        if (spike.peak().late() > 0) {
+            notes.add(
+                    "The archiver caught up on changes in this minute, so they may have been made"
+                            + " earlier.");
+        }
+    }
+
+    private void noteGap(RevisionRange revisions, List<String> reasons) {
+        notes.add("Cannot search %s: %s.".formatted(revisions.text(), String.join("; ", reasons)));
     }
 
     RestoreAdvice beforeDeletions(Instant from, Instant to)
             throws IOException, InterruptedException {
-        var file = MinuteFile.of(cluster.state());
-        var peak =
-                file.read(MinuteFile.number(from), MinuteFile.number(to.minusNanos(1))).stream()
-                        .filter(minute -> minute.deletes() > 0)
-                        .max(Comparator.comparingLong(Minute::deletes));
-        if (peak.isEmpty()) {
+        Optional<MinuteSpike> found =
+                MinuteSpike.highest(MinuteFile.of(cluster.state()), from, to, Minute::deletes);
+        if (found.isEmpty()) {
             notes.add("No deletions were recorded in this interval.");
             return at(from);
         }
-        var spike = peak.get();
-        long at = spike.number();
-        var around = file.read(at - SPIKE_MINUTES_MAX, at + SPIKE_MINUTES_MAX);
-        var first = edge(around.reversed(), spike);
-        if (encrypted && !hasIdentity) {
-            notes.add(
-                    "The archive is encrypted and the daemon has no identity, so the deleted keys"
-                            + " cannot be shown. The plan is for a revision shortly before the"
-                            + " deletions.");
+        MinuteSpike spike = found.get();
+        Minute first = spike.first();
+        noteLateChanges(spike);
+        if (lacksIdentity) {
+            addUnreadable(ChangeSelection.deleted(new byte[0]), spike);
         } else {
-            var baseline = file.read(first.number() - BASELINE_MINUTES, first.number() - 1);
-            var last = edge(around, spike);
-            deletions = search(spike, baseline, first, last);
-            if (deletions.stream().anyMatch(DeletionBurst::overlapsKubernetes)) {
-                kubernetes = searchKubernetes(baseline, first, last);
+            deletions = search(spike.peak(), spike.baseline(), first, spike.last());
+            if (deletions.stream().anyMatch(DeletionBurst::kubernetes)) {
+                kubernetes = searchKubernetes(spike.baseline(), first, spike.last());
             }
-        }
-        if (spike.late() > 0) {
-            notes.add(
-                    "The archiver caught up on changes in this minute, so the keys may have been"
-                            + " deleted earlier.");
         }
         var earliest = deletions.stream().mapToLong(DeletionBurst::revisionBefore).min();
         long revision = earliest.orElse(first.firstRevision() - 1);
         int omitted = deletions.size() - BURSTS_MAX;
         deletions = deletions.stream().limit(BURSTS_MAX).toList();
-        // `restore keys` refuses Kubernetes objects.
         deletions.stream()
-                .filter(burst -> kubernetes.isEmpty() || !burst.overlapsKubernetes())
-                .forEach(this::addKeysCommand);
+                .filter(burst -> kubernetes.isEmpty() || !burst.kubernetes())
+                .forEach(this::addUndoCommand);
         if (kubernetes.isPresent()) {
             revision = Math.min(revision, addKubeCommands(kubernetes.get(), first));
         }
@@ -169,15 +296,21 @@ final class RestoreAdvisor {
                                     .on(cluster.name())
                                     .with("--deleted", "", "--from-revision", revision + 1)));
         }
+        return planRevision(spike, revision);
+    }
+
+    private RestoreAdvice planRevision(MinuteSpike spike, long revision)
+            throws IOException, InterruptedException {
+        LineageId lineage = spike.peak().lineage().orElseThrow();
         long target = Math.max(1, revision);
         try {
-            return plan(new RestoreTarget.Revision(target, spike.lineage()));
+            return plan(new RestoreTarget.Revision(target, Optional.of(lineage)));
         } catch (OperatorException failed) {
             return withoutIdentity(
                     failed,
                     Subcommand.RESTORE_PLAN
                             .on(cluster.name())
-                            .with("--to-revision", "%s@%d".formatted(spike.lineage(), target)));
+                            .with("--to-revision", "%s@%d".formatted(lineage, target)));
         }
     }
 
@@ -241,38 +374,26 @@ final class RestoreAdvisor {
                 .orElse(Long.MAX_VALUE);
     }
 
-    private void addKeysCommand(DeletionBurst burst) {
-        var keys = burst.prefix().isEmpty() ? "the whole keyspace" : burst.prefix();
-        if (burst.prefix().isEmpty()) {
-            notes.add("The keys have no common prefix, so one command covers the whole keyspace.");
+    private void addUndoCommand(DeletionBurst burst) {
+        String keys = burst.prefix().isEmpty() ? "any prefix" : burst.prefix();
+        if (burst.revert().isPresent()) {
+            String description =
+                    "Revert %s under %s, %s"
+                            .formatted(
+                                    Text.count(burst.keys(), "deletion"),
+                                    keys,
+                                    burst.timed()
+                                            ? "from " + Text.time(burst.from())
+                                            : "made by " + Text.time(burst.until()));
+            commands.add(command(description, burst.revert().get()));
+            return;
         }
-        var first =
-                "Restore all missing keys in %s into the running cluster, except keys that had a"
-                    + " lease. This includes keys that have since been deleted on purpose. Existing"
-                    + " keys are not changed";
-        var description = (commands.isEmpty() ? first : "Do the same for %s").formatted(keys);
         // Keys that survived may have changed since. Without the option, they would be conflicts.
-        commands.add(command(description, burst.restoreKeys().with("--on-conflict", "skip")));
-    }
-
-    /// Follows a spike in the order of the list, and returns the first minute that is close to the
-    /// steady rate. That minute is included because a burst may have only a few deletions in it.
-    static Minute edge(List<Minute> minutes, Minute spike) {
-        long steady = steadyRate(minutes);
-        long limit = steady + (spike.deletes() - steady) / 10;
-        var edge = spike;
-        for (var next : minutes.stream().dropWhile(m -> m.number() != spike.number()).toList()) {
-            boolean open = edge.number() == spike.number() || edge.deletes() > limit;
-            boolean adjacent = Math.abs(next.number() - edge.number()) == 1;
-            edge = open && adjacent && counts(next, spike) ? next : edge;
-        }
-        return edge;
-    }
-
-    /// Returns the median of the deletions per minute.
-    static long steadyRate(List<Minute> minutes) {
-        var sorted = minutes.stream().map(Minute::deletes).sorted().toList();
-        return sorted.get((sorted.size() - 1) / 2);
+        commands.add(
+                command(
+                        "These deletions cannot be reverted. Restore all keys under %s that existed before them and are missing now, except keys that had a lease"
+                                .formatted(keys),
+                        burst.restoreKeys().with("--on-conflict", "skip")));
     }
 
     private static boolean counts(Minute minute, Minute spike) {
@@ -314,11 +435,7 @@ final class RestoreAdvisor {
         if (incident.isEmpty()) {
             notes.add("No deletions stand out from the steady rate. They may have begun earlier.");
         }
-        for (var gap : found.gaps()) {
-            notes.add(
-                    "Cannot search %s: %s."
-                            .formatted(gap.revisions().text(), String.join("; ", gap.reasons())));
-        }
+        found.gaps().forEach(gap -> noteGap(gap.revisions(), gap.reasons()));
         if (found.newest()
                 .filter(end -> spike.isOf(end.lineage()) && end.last() < spike.lastRevision())
                 .isPresent()) {
@@ -401,6 +518,10 @@ final class RestoreAdvisor {
     }
 
     private Command command(String description, Remedy remedy) {
-        return new Command(description, Machine.current().remedies().withKey(key).render(remedy));
+        return new Command(description, withKey(remedy));
+    }
+
+    private Remedy withKey(Remedy remedy) {
+        return Machine.current().remedies().withKey(key).render(remedy);
     }
 }

@@ -230,6 +230,7 @@ public final class Services {
                 this::backups,
                 this::keyHistory,
                 this::kubeDeletions,
+                this::reverts,
                 identities);
     }
 

@@ -63,8 +63,8 @@ class RestoreAdvisorTest {
                         .mapToObj(i -> minute(i, deletes.applyAsInt(i)))
                         .toList();
         return List.of(
-                RestoreAdvisor.edge(minutes.reversed(), minutes.get(30)).number(),
-                RestoreAdvisor.edge(minutes, minutes.get(30)).number());
+                MinuteSpike.edge(minutes.reversed(), minutes.get(30), Minute::deletes).number(),
+                MinuteSpike.edge(minutes, minutes.get(30), Minute::deletes).number());
     }
 
     @Test
