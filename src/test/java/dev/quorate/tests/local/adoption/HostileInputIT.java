@@ -139,7 +139,8 @@ class HostileInputIT {
         etcd.etcdctl("put", "--", key + "b", "2");
         etcd.etcdctl("put", "/".repeat(100_000), "3");
         var before = prod.live();
-        etcd.etcdctl("del", "--prefix", "");
+        etcd.etcdctl("del", "--prefix", "--", key);
+        etcd.etcdctl("del", "--prefix", "//");
         prod.assertArchivesWrites();
 
         var found =

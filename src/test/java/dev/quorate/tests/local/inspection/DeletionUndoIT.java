@@ -102,8 +102,9 @@ class DeletionUndoIT {
 
     @Test
     @Order(2)
-    void copiesKeysWhoseDeletionARestoreHasDiscarded() throws Exception {
-        long before = put("kept", "value");
+    void revertsOnlyTheDeletionsThatARestoreHasKept() throws Exception {
+        put("/kept/a", "value");
+        long before = fixture.keys.deletePrefix("/kept/");
         put("/lost/a", "value");
         fixture.awaitArchived(fixture.keys.deletePrefix("/lost/"));
         fixture.quorate.succeed(
@@ -111,5 +112,10 @@ class DeletionUndoIT {
 
         assertThat(undo("/lost/")).startsWith("restore keys");
         assertThat(keys("/lost/")).containsOnlyKeys("/lost/a");
+
+        fixture.quorate.succeed("backup", "now", "-c", "dev");
+        assertThat(undo("/kept/")).startsWith("revert");
+        assertThat(keys("/kept/")).containsOnlyKeys("/kept/a");
+        assertThat(undo("/lost/")).startsWith("restore keys");
     }
 }

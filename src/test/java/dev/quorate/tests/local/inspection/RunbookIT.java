@@ -201,6 +201,7 @@ class RunbookIT {
 
             long first = fixture.keys.put("app/2", value("wrong"));
             long last = fixture.keys.put("app/junk", value("wrong"));
+            fixture.awaitArchived(last);
             execute(
                     with(
                             with(deleted.get(3), "--prefix", "app/"),

@@ -1,7 +1,10 @@
 package dev.quorate.app.backup;
 
+import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.history.LiveContent;
 import dev.quorate.backup.history.LiveRevision;
 import dev.quorate.backup.history.RecordedState;
@@ -15,12 +18,14 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.List;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 
 /// Answers what a reader of a [TrustedHistory] may ask about its cluster, which may be running,
@@ -79,19 +84,27 @@ public final class BackedUpCluster {
                 && scope.cluster().get().record().state() == State.ACTIVE;
     }
 
-    /// Returns the lineage of the timeline that the running cluster continues, if there is one.
-    Optional<LineageId> liveLineage(Timeline timeline) throws IOException {
-        List<LineageId> lineages =
-                timeline.lineageHistories().stream().map(Timeline.LineageHistory::lineage).toList();
-        if (!active() || lineages.isEmpty()) {
-            return Optional.empty();
+    /// Returns the last revision of each lineage that is in the history of the running cluster. A
+    /// restore has discarded the later ones.
+    Map<LineageId, Long> liveHistory(Timeline timeline, Lineages lineages) throws IOException {
+        if (!active() || timeline.lineageHistories().isEmpty()) {
+            return Map.of();
         }
-        // A timeline lacks the lineage of a restore until that has a change.
-        Optional<LineageId> own = scope.ownLineage();
-        if (own.isPresent() && !lineages.contains(own.get())) {
-            return Optional.empty();
+        var ends = new HashMap<LineageId, Long>();
+        LineageId newest = timeline.lineageHistories().getLast().lineage();
+        ClusterRecord record = scope.cluster().orElseThrow().record();
+        Optional<LineageOrigin> origin = LineageOrigin.parse(record.origin());
+        // The timeline lacks the lineage of the last restore until that has a change in the
+        // backups.
+        if (origin.isEmpty() || lineages.ancestry(newest).getLast().isOf(record.incarnation())) {
+            ends.put(newest, Long.MAX_VALUE);
+            origin = lineages.manifest(newest).flatMap(LineageManifest::origin);
         }
-        return Optional.of(lineages.getLast());
+        while (origin.isPresent()
+                && ends.putIfAbsent(origin.get().lineage(), origin.get().revision()) == null) {
+            origin = lineages.manifest(origin.get().lineage()).flatMap(LineageManifest::origin);
+        }
+        return ends;
     }
 
     /// Waits for a running archiver to store the cluster's present revision, and returns that.

@@ -18,6 +18,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// Searches the archive and the snapshots for changes to keys.
@@ -58,7 +59,8 @@ public final class KeyHistoryService {
             throws IOException, InterruptedException {
         var timeline = search(query, detector, progress);
         var clusterExists = history.cluster().exists();
-        Optional<LineageId> live = history.cluster().liveLineage(timeline);
+        Map<LineageId, Long> live =
+                history.cluster().liveHistory(timeline, history.all().lineages());
         var onServers = history.cluster().spec().filter(ClusterSpec::onServers).isPresent();
         var severalLineages = timeline.lineageHistories().size() > 1;
         return new Deletions(
@@ -68,7 +70,8 @@ public final class KeyHistoryService {
                                         burst,
                                         history.name(),
                                         clusterExists,
-                                        live.equals(Optional.of(burst.lineage())),
+                                        burst.lastRevision()
+                                                <= live.getOrDefault(burst.lineage(), 0L),
                                         onServers,
                                         severalLineages,
                                         options))
