@@ -67,9 +67,9 @@ class PlantedServiceBugsTest {
                             "seedsWithAHiddenQuorumPass"),
                     new Bug(
                             "recovery/InPlaceRun",
-                            "planner.safeguards().requireReplaceable(work.request(),"
-                                    + " work.choice().from(), view, served);",
-                            "",
+                            ".requireReplaceable(work.request(), work.choice().from(), view,"
+                                    + " served);",
+                            ";",
                             RecoverySourceScenariosTest.class,
                             "quorumThatReturnsWhileThePromptWaitsIsLeftAlone"),
                     new Bug(
