@@ -1,6 +1,7 @@
 package dev.quorate.app.activity;
 
 import dev.quorate.app.activity.MinuteFile.Minute;
+import dev.quorate.backup.format.LineageId;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -42,6 +43,10 @@ record MinuteSpike(Minute peak, List<Minute> baseline, List<Minute> minutes) {
                         peak,
                         file.read(first - BASELINE_MINUTES, first - 1),
                         file.read(first, last)));
+    }
+
+    LineageId lineage() {
+        return peak.lineage().orElseThrow();
     }
 
     Minute first() {

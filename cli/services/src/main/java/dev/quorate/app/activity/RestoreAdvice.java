@@ -18,8 +18,9 @@ import java.util.Optional;
 ///
 /// @param point empty if the point cannot be restored, or only a revert was asked for
 /// @param problem why the point cannot be restored
-/// @param deletions the bursts of deletions that stand out from the steady rate, largest first; the
-///   plan is for the revision before the earliest, which may be too small to be listed
+/// @param deletions the bursts of deletions that stand out from the steady rate, largest first and
+///   routine ones last; the plan is for the revision before the earliest, which may be too small to
+///   be listed
 /// @param commands the recommended command first
 /// @param notes complete sentences
 public record RestoreAdvice(

@@ -184,7 +184,7 @@ final class RestoreAdvisor {
             return at(from);
         }
         MinuteSpike spike = found.get();
-        noteLateChanges(spike);
+        noteArchiveDelays(spike);
         if (lacksIdentity) {
             addUnreadable(ChangeSelection.of(KeyScope.all()), spike);
             return planRevision(spike, spike.first().firstRevision() - 1);
@@ -244,11 +244,18 @@ final class RestoreAdvisor {
         return stored.clock().instant();
     }
 
-    private void noteLateChanges(MinuteSpike spike) {
+    private void noteArchiveDelays(MinuteSpike spike) {
         if (spike.peak().late() > 0) {
             notes.add(
                     "The archiver caught up on changes in this minute, so they may have been made"
                             + " earlier.");
+        }
+        // Changes are counted when they arrive, and stored some seconds later.
+        long archived = stored.all().log().lastRevision(spike.lineage());
+        if (archived < spike.last().lastRevision()) {
+            notes.add(
+                    "The changes after revision %d are not archived yet, and were not searched. Reload the page to include them."
+                            .formatted(archived));
         }
     }
 
@@ -266,7 +273,7 @@ final class RestoreAdvisor {
         }
         MinuteSpike spike = found.get();
         Minute first = spike.first();
-        noteLateChanges(spike);
+        noteArchiveDelays(spike);
         if (lacksIdentity) {
             addUnreadable(ChangeSelection.deleted(new byte[0]), spike);
         } else {
@@ -275,7 +282,11 @@ final class RestoreAdvisor {
                 kubernetes = searchKubernetes(spike.baseline(), first, spike.last());
             }
         }
-        var earliest = deletions.stream().mapToLong(DeletionBurst::revisionBefore).min();
+        var earliest =
+                deletions.stream()
+                        .filter(burst -> !burst.routine())
+                        .mapToLong(DeletionBurst::revisionBefore)
+                        .min();
         long revision = earliest.orElse(first.firstRevision() - 1);
         int omitted = deletions.size() - BURSTS_MAX;
         deletions = deletions.stream().limit(BURSTS_MAX).toList();
@@ -301,7 +312,7 @@ final class RestoreAdvisor {
 
     private RestoreAdvice planRevision(MinuteSpike spike, long revision)
             throws IOException, InterruptedException {
-        LineageId lineage = spike.peak().lineage().orElseThrow();
+        LineageId lineage = spike.lineage();
         long target = Math.max(1, revision);
         try {
             return plan(new RestoreTarget.Revision(target, Optional.of(lineage)));
@@ -377,14 +388,13 @@ final class RestoreAdvisor {
     private void addUndoCommand(DeletionBurst burst) {
         String keys = burst.prefix().isEmpty() ? "any prefix" : burst.prefix();
         if (burst.revert().isPresent()) {
-            String description =
-                    "Revert %s under %s, %s"
-                            .formatted(
-                                    Text.count(burst.keys(), "deletion"),
-                                    keys,
-                                    burst.timed()
-                                            ? "from " + Text.time(burst.from())
-                                            : "made by " + Text.time(burst.until()));
+            String count =
+                    Text.count(burst.keys(), burst.routine() ? "routine deletion" : "deletion");
+            String time =
+                    burst.timed()
+                            ? "from " + Text.time(burst.from())
+                            : "made by " + Text.time(burst.until());
+            String description = "Revert %s under %s, %s".formatted(count, keys, time);
             commands.add(command(description, burst.revert().get()));
             return;
         }
@@ -401,9 +411,11 @@ final class RestoreAdvisor {
     }
 
     /// Returns the largest burst in the spike, the bursts that lead up to it without a long pause,
-    /// and the later bursts, largest first.
+    /// and the later bursts, largest first. Routine deletions come last, and do not prolong it.
     static List<DeletionBurst> incident(List<DeletionBurst> chronological, Minute spike) {
-        var bySize = Comparator.comparingLong(DeletionBurst::keys);
+        var bySize =
+                Comparator.comparing((DeletionBurst burst) -> !burst.routine())
+                        .thenComparingLong(DeletionBurst::keys);
         var bursts = new ArrayList<>(chronological);
         bursts.removeIf(burst -> !spike.isOf(burst.lineage()));
         var start =
@@ -417,7 +429,9 @@ final class RestoreAdvisor {
         for (var burst : bursts.reversed()) {
             if (!burst.until().plus(INCIDENT_PAUSE).isBefore(start)) {
                 incident.addFirst(burst);
-                start = burst.from().isBefore(start) ? burst.from() : start;
+                if (!burst.routine() && burst.from().isBefore(start)) {
+                    start = burst.from();
+                }
             }
         }
         return incident.stream().sorted(bySize.reversed()).toList();
@@ -436,11 +450,6 @@ final class RestoreAdvisor {
             notes.add("No deletions stand out from the steady rate. They may have begun earlier.");
         }
         found.gaps().forEach(gap -> noteGap(gap.revisions(), gap.reasons()));
-        if (found.newest()
-                .filter(end -> spike.isOf(end.lineage()) && end.last() < spike.lastRevision())
-                .isPresent()) {
-            notes.add("The latest changes are not archived yet and were not searched.");
-        }
         return incident;
     }
 

@@ -103,7 +103,7 @@ final class RevertAdvisor {
                 (first, last, changes) ->
                         history.read(
                                 HistoryQuery.of(KeyScope.all()).revisions(first, last),
-                                new LineageReader(peak.lineage().orElseThrow(), changes, gaps),
+                                new LineageReader(spike.lineage(), changes, gaps),
                                 NONE));
     }
 

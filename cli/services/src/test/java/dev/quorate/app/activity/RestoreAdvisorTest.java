@@ -42,7 +42,7 @@ class RestoreAdvisorTest {
                 prefix,
                 "",
                 List.of(),
-                false,
+                prefix.equals("locks"),
                 false,
                 keys,
                 first,
@@ -94,6 +94,19 @@ class RestoreAdvisorTest {
                 .extracting(DeletionBurst::prefix)
                 .containsExactly("pods", "secrets", "deployments", "namespaces");
         assertThat(RestoreAdvisor.incident(bursts, minute(4, 60))).isEmpty();
+    }
+
+    @Test
+    void routineDeletionsComeLastAndDoNotProlongAnIncident() {
+        var bursts =
+                List.of(
+                        burst("unrelated", 1, 60, 60),
+                        burst("locks", 50, 61, 175),
+                        burst("orders", 20, 161, 161));
+
+        assertThat(RestoreAdvisor.incident(bursts, minute(2, 40)))
+                .extracting(DeletionBurst::prefix)
+                .containsExactly("orders", "locks");
     }
 
     @Test
