@@ -26,6 +26,9 @@
   <p class="notice bad"><strong>No plan:</strong> ${Text.printable(plan.problem().get().text())}</p>
 @endif
 @if(plan.point().isPresent())
+  @if(!undos.isEmpty())
+    <h2>Or restore the whole cluster</h2>
+  @endif
   @template.facts(Fact.plan(plan.point().get()))
   <p class="muted">${String.join(" ", plan.point().get().explanation())}</p>
   <p><strong>Data loss if the whole cluster is restored:</strong> ${plan.point().get().loss()} <small>as of ${TimeRange.second(now)}</small></p>

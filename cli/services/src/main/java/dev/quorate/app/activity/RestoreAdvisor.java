@@ -140,22 +140,42 @@ final class RestoreAdvisor {
 
     RestoreAdvice revert(ChangeSelection selection, Instant since, Instant until)
             throws IOException, InterruptedException {
-        if (!lacksIdentity) {
-            try {
-                addCounted(selection, new RevertWindow.Times(since, until));
-                return withoutPoint();
-            } catch (OperatorException refused) {
-                if (!needsIdentity(refused)) {
-                    throw refused.withRemedy(withKey(refused.remedy()));
-                }
+        try {
+            addRevert(selection, new RevertWindow.Times(since, until));
+            return withoutPoint();
+        } catch (OperatorException refused) {
+            throw refused.withRemedy(withKey(refused.remedy()));
+        }
+    }
+
+    /// Adds the command without counts if only the daemon is unable to read the changes.
+    private void addRevert(ChangeSelection selection, RevertWindow window)
+            throws IOException, InterruptedException {
+        if (lacksIdentity) {
+            addUncounted(selection, window, NO_COUNTS);
+            return;
+        }
+        try {
+            addCounted(selection, window);
+        } catch (OperatorException refused) {
+            if (needsIdentity(refused)) {
+                addUncounted(selection, window, NO_COUNTS);
+            } else if (refused.code() == ErrorCode.TOO_MANY_KEYS) {
+                addUncounted(
+                        selection,
+                        window,
+                        "Too many keys have changed for the daemon to count them. The plan of the"
+                                + " command shows the counts.");
+            } else {
+                throw refused;
             }
         }
-        notes.add(NO_COUNTS);
+    }
+
+    private void addUncounted(ChangeSelection selection, RevertWindow window, String reason) {
+        notes.add(reason);
         commands.add(
-                command(
-                        RevertAdvisor.describe(selection),
-                        reverts.uncounted(selection, since, until)));
-        return withoutPoint();
+                command(RevertAdvisor.describe(selection), reverts.uncounted(selection, window)));
     }
 
     private void addCounted(ChangeSelection selection, RevertWindow window)
@@ -204,10 +224,15 @@ final class RestoreAdvisor {
                                     spike.peak(),
                                     spike.peak(),
                                     now())));
+        } else {
+            notes.add(
+                    "The prefix and the revisions are those that stand out from the steady rate."
+                            + " They can include good writes, so check the plan of the command.");
         }
         for (WriteBurst burst : bursts) {
             addBurst(burst);
         }
+
         long first =
                 bursts.stream()
                         .mapToLong(burst -> burst.revisions().first())
@@ -220,7 +245,7 @@ final class RestoreAdvisor {
     private void addBurst(WriteBurst burst) throws IOException, InterruptedException {
         RevisionRange range = burst.revisions();
         try {
-            addCounted(
+            addRevert(
                     burst.selection(),
                     new RevertWindow.Revisions(
                             Optional.of(range.lineage()), range.first(), range.last()));

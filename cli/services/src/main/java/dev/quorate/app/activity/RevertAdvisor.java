@@ -12,6 +12,7 @@ import dev.quorate.app.activity.RestoreAdvice.Command;
 import dev.quorate.app.backup.KeyHistoryService;
 import dev.quorate.app.revert.RevertService;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.inspect.ChangeSelection;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.HistoryVisitor;
@@ -49,10 +50,9 @@ final class RevertAdvisor {
         Optional<Changes> changes =
                 survey.window().map(span -> new Changes(span, survey.keys(), survey.complete()));
         // The revisions that the backups have so far would revert less than was asked for.
-        if (!survey.complete()
-                && window instanceof RevertWindow.Times(Instant since, Instant until)) {
+        if (!survey.complete()) {
             return Optional.of(
-                    new Command(describe(selection), uncounted(selection, since, until), changes));
+                    new Command(describe(selection), uncounted(selection, window), changes));
         }
         return changes.map(_ -> new Command(describe(selection), survey.command(), changes));
     }
@@ -68,18 +68,25 @@ final class RevertAdvisor {
                         .collect(Collectors.joining(", ", ", except under ", ""));
     }
 
-    /// Returns the command for two times, without reading the backups.
-    Remedy uncounted(ChangeSelection selection, Instant since, Instant until) {
-        return Subcommand.REVERT
-                .on(cluster)
-                .withAll(selection.arguments())
-                .with("--since", Text.exactTime(since), "--until", Text.exactTime(until));
+    /// Returns the command for a window as it was given, without reading the backups.
+    Remedy uncounted(ChangeSelection selection, RevertWindow window) {
+        Remedy revert = Subcommand.REVERT.on(cluster).withAll(selection.arguments());
+        return switch (window) {
+            case RevertWindow.Times(Instant since, Instant until) ->
+                    revert.with("--since", Text.exactTime(since), "--until", Text.exactTime(until));
+            case RevertWindow.Revisions(Optional<LineageId> lineage, long first, long last) ->
+                    revert.with(
+                            "--revisions",
+                            new RevisionRange(lineage.orElseThrow(), first, last).argument(true));
+            case RevertWindow.Operation(String id) -> revert.with("--operation", id);
+        };
     }
 
     /// Returns a dry run for whole minutes, without reading the backups.
     Remedy preview(ChangeSelection selection, Minute first, Minute last, Instant now) {
         Instant end = MinuteFile.startOf(last.number() + 1);
-        return uncounted(selection, first.start(), end.isAfter(now) ? now : end).with("--dry-run");
+        var window = new RevertWindow.Times(first.start(), end.isAfter(now) ? now : end);
+        return uncounted(selection, window).with("--dry-run");
     }
 
     /// Returns the bursts that stand out in a spike of puts, largest first.
