@@ -143,6 +143,11 @@
         </dependency>
         <dependency>
             <groupId>dev.quorate</groupId>
+            <artifactId>quorate-restore-core</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
             <artifactId>quorate-restore-services</artifactId>
             <scope>test</scope>
         </dependency>
