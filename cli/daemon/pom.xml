@@ -40,6 +40,10 @@
         </dependency>
         <dependency>
             <groupId>dev.quorate</groupId>
+            <artifactId>quorate-restore-core</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
             <artifactId>quorate-cli-services</artifactId>
         </dependency>
 
@@ -139,11 +143,6 @@
             <groupId>dev.quorate</groupId>
             <artifactId>quorate-etcd-manager-core</artifactId>
             <type>test-jar</type>
-            <scope>test</scope>
-        </dependency>
-        <dependency>
-            <groupId>dev.quorate</groupId>
-            <artifactId>quorate-restore-core</artifactId>
             <scope>test</scope>
         </dependency>
         <dependency>
