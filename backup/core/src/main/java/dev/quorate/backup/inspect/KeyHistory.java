@@ -251,12 +251,16 @@ public record KeyHistory(
             scratch.requireSpace(manifest.raw().bytes() - backups.reader().reuse().bytes());
             var file = scratch.newFile();
             try {
-                backups.reader().stage(manifest, file, listener);
+                try {
+                    backups.reader().stage(manifest, file, listener);
+                } catch (OperatorException unusable) {
+                    // A refusal by the visitor is no gap, so this does not cover the entries.
+                    visitor.missing(unread(range, unusable.problem()));
+                    return;
+                }
                 try (var snapshot = SnapshotFile.open(file)) {
                     entries(snapshot, range);
                 }
-            } catch (OperatorException unusable) {
-                visitor.missing(unread(range, unusable.problem()));
             } finally {
                 Files.deleteIfExists(file);
             }

@@ -87,7 +87,7 @@ public final class WindowOptions {
                             .formatted(Text.time(end), Text.time(now)),
                     command.with("--since", since, "--until", "now"));
         }
-        return new RevertWindow.Times(start, end);
+        return new RevertWindow.Times(start, end, end.equals(now));
     }
 
     /// Returns the revision of `--to-revision`, whose error needs the cluster's revision.

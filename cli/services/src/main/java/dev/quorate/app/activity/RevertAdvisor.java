@@ -72,7 +72,7 @@ final class RevertAdvisor {
     Remedy uncounted(ChangeSelection selection, RevertWindow window) {
         Remedy revert = Subcommand.REVERT.on(cluster).withAll(selection.arguments());
         return switch (window) {
-            case RevertWindow.Times(Instant since, Instant until) ->
+            case RevertWindow.Times(Instant since, Instant until, _) ->
                     revert.with("--since", Text.exactTime(since), "--until", Text.exactTime(until));
             case RevertWindow.Revisions(Optional<LineageId> lineage, long first, long last) ->
                     revert.with(

@@ -35,7 +35,7 @@ public final class ChangedKeys implements Closeable {
 
     private final Map<Key, Key> keys = new HashMap<>();
     private final MessageDigest digest = Sha256.newDigest();
-    private final boolean lastDeletionCounts;
+    private final boolean lastChangeCounts;
     private final KeySpool states;
     private boolean laterChangesUnknown;
 
@@ -82,10 +82,10 @@ public final class ChangedKeys implements Closeable {
         }
     }
 
-    /// @param lastDeletionCounts whether a key returns to the state before its last selected
-    ///   change, instead of its first
-    public ChangedKeys(boolean lastDeletionCounts, ScratchDirectory scratch) throws IOException {
-        this.lastDeletionCounts = lastDeletionCounts;
+    /// @param lastChangeCounts whether a key returns to the state before its last selected change,
+    ///   instead of its first
+    public ChangedKeys(boolean lastChangeCounts, ScratchDirectory scratch) throws IOException {
+        this.lastChangeCounts = lastChangeCounts;
         this.states = new KeySpool(scratch);
     }
 
@@ -103,7 +103,7 @@ public final class ChangedKeys implements Closeable {
     void addSelected(KeyEvent change) throws IOException {
         Key key = keys.computeIfAbsent(hash(change.key()), first -> first);
         boolean creation = change.kind() == KeyEvent.Kind.CREATED;
-        if (key.revision == 0 || lastDeletionCounts) {
+        if (key.revision == 0 || lastChangeCounts) {
             key.created = creation;
             key.wanted = creation ? store(change.key(), Optional.empty(), 0) : key.present;
             key.needsSnapshot = key.wanted == BEFORE_WINDOW;

@@ -18,13 +18,25 @@ import java.util.Optional;
 /// Builds the commands and the refusals of one revert. The commands name revisions, because a time
 /// such as `now` would mean others later.
 ///
+/// @param named the window as the operator has named it
 /// @param severalLineages whether a revision alone may be ambiguous
-public record RevertAdvice(String cluster, ChangeSelection selection, boolean severalLineages) {
+public record RevertAdvice(
+        String cluster, ChangeSelection selection, RevertWindow named, boolean severalLineages) {
+    /// Returns the command that reverts the window, whose selected changes have these revisions.
     public Remedy revert(RevisionRange revisions) {
-        return Subcommand.REVERT
-                .on(cluster)
-                .withAll(selection.arguments())
-                .with("--revisions", revisions.argument(severalLineages));
+        Remedy revert = Subcommand.REVERT.on(cluster).withAll(selection.arguments());
+        if (named instanceof RevertWindow.Operation(String id)) {
+            return revert.with("--operation", id);
+        }
+        return revert.with("--revisions", revisions.argument(severalLineages));
+    }
+
+    /// Returns the command that reverts a part of the window. A take-back has none, because a range
+    /// would include the writes of others.
+    private Remedy revertPart(RevisionRange part, String comment) {
+        return named instanceof RevertWindow.Operation
+                ? Remedy.NONE
+                : revert(part).comment(comment);
     }
 
     /// Returns the command that lists the changes to the selected keys.
@@ -46,8 +58,7 @@ public record RevertAdvice(String cluster, ChangeSelection selection, boolean se
     public OperatorException acrossRestore(List<RevisionRange> usable) {
         Remedy remedy = log().comment("shows where each lineage begins");
         for (RevisionRange part : usable.reversed()) {
-            remedy =
-                    remedy.then(revert(part).comment("only the part in lineage " + part.lineage()));
+            remedy = remedy.then(revertPart(part, "only the part in lineage " + part.lineage()));
         }
         return ErrorCode.WINDOW_NOT_IN_HISTORY.error(
                 "cannot revert: cluster %s was restored within the window, or a restore has discarded its changes"
@@ -60,9 +71,11 @@ public record RevertAdvice(String cluster, ChangeSelection selection, boolean se
             TimelinePart.Missing gap, RevisionRange window, Optional<RevisionRange> after) {
         Remedy remedy = log(window).comment("shows the known changes");
         if (after.isPresent()) {
-            remedy = remedy.then(revert(after.get()).comment("only the changes after the gap"));
+            remedy = remedy.then(revertPart(after.get(), "only the changes after the gap"));
         }
-        if (window.first() > 2) {
+        // The gap may begin before the window.
+        long before = Math.min(window.first(), gap.revisions().first()) - 1;
+        if (before > 1) {
             remedy =
                     remedy.or(
                             Subcommand.RESTORE_KEYS
@@ -70,10 +83,7 @@ public record RevertAdvice(String cluster, ChangeSelection selection, boolean se
                                     .withAll(selection.keys().option())
                                     .with(
                                             "--to-revision",
-                                            new RevisionRange(
-                                                            window.lineage(),
-                                                            window.first() - 1,
-                                                            window.first() - 1)
+                                            new RevisionRange(window.lineage(), before, before)
                                                     .argument(severalLineages))
                                     .comment(
                                             "lists the keys before the window; --into writes"

@@ -13,6 +13,7 @@ import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.history.LiveRevision;
 import dev.quorate.backup.history.RecordedState;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
+import dev.quorate.manager.state.Journal;
 import dev.quorate.restore.keys.KeyPlan;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
@@ -86,9 +87,13 @@ record RevertPlanner(
             included = written.revisions()::contains;
         }
 
-        var resolver = new WindowResolver(history, request.selection(), progress, transfer);
+        var resolver =
+                new WindowResolver(
+                        history, request.selection(), request.window(), progress, transfer);
         if (!resolver.reaches(window) && awaitArchive()) {
-            resolver = new WindowResolver(history, request.selection(), progress, transfer);
+            resolver =
+                    new WindowResolver(
+                            history, request.selection(), request.window(), progress, transfer);
         }
         long now = cluster.revision().revision();
         requireSameHistory(resolver, now);
@@ -98,14 +103,19 @@ record RevertPlanner(
     }
 
     private WrittenRevisions writtenBy(String id) throws IOException {
-        Optional<WrittenRevisions> written = WrittenRevisions.of(cluster.operations(), id);
+        List<Journal.Operation> operations = cluster.operations();
+        WrittenRevisions.warnOfUnrecorded(operations, id, progress);
+        Optional<WrittenRevisions> written = WrittenRevisions.of(operations, id);
         if (written.isEmpty()) {
             throw ErrorCode.NOT_FOUND.error(
                     "the history of cluster %s has no revert %s that has written keys"
                             .formatted(history.name(), id),
-                    Subcommand.CLUSTER_HISTORY.on(history.name()));
+                    Subcommand.CLUSTER_HISTORY
+                            .on(history.name())
+                            .with("-o", "yaml")
+                            .comment("has the IDs"));
         }
-        written.get().warnIfIncomplete(progress);
+
         return written.get();
     }
 

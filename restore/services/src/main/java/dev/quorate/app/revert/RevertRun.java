@@ -13,6 +13,7 @@ import dev.quorate.restore.revert.ChangedKeys;
 
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 
 /// Applies one [RevertPlan], and records who did so and at which revisions.
@@ -49,12 +50,13 @@ record RevertRun(
                     plan.command().comment("plans again"));
         }
 
-        Optional<WrittenRevisions> revisions =
-                WrittenRevisions.of(cluster.operations(), written.operation());
+        List<Journal.Operation> operations = cluster.operations();
+        WrittenRevisions.warnOfUnrecorded(operations, written.operation(), progress);
+        Optional<WrittenRevisions> revisions = WrittenRevisions.of(operations, written.operation());
         if (revisions.isEmpty()) {
             return plan.unwritten(outcome);
         }
-        revisions.get().warnIfIncomplete(progress);
+
         return plan.applied(outcome, written.operation(), revisions.get());
     }
 

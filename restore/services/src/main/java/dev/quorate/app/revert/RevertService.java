@@ -12,7 +12,6 @@ import dev.quorate.backup.inspect.ChangeSelection;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.revert.ChangeSpan;
 import dev.quorate.restore.revert.ChangedKeys;
-import dev.quorate.restore.revert.RevertAdvice;
 import dev.quorate.restore.revert.RevertWindow;
 import dev.quorate.restore.revert.WindowBounds;
 import dev.quorate.restore.revert.WindowReader;
@@ -52,7 +51,7 @@ public final class RevertService {
             throws IOException, InterruptedException {
         try (var transfer = progress.transfer();
                 var changed = new ChangedKeys(selection.deletionsOnly(), history.scratch())) {
-            var resolver = new WindowResolver(history, selection, progress, transfer);
+            var resolver = new WindowResolver(history, selection, window, progress, transfer);
             long end = resolver.running().current().last();
             // The backups stand in for the cluster, so a window that ends later ends with them.
             WindowBounds bounds = resolver.resolve(window, end, Instant.MIN);
@@ -70,12 +69,16 @@ public final class RevertService {
     /// changes.
     public OperatorException refuseTarget(ChangeSelection selection, RestoreTarget.Revision target)
             throws IOException, InterruptedException {
-        var advice = new RevertAdvice(history.name(), selection, false);
+
         long now;
         try (var cluster = RunningCluster.open(clusters, history, Remedy.repeat())) {
             now = cluster.revision().revision();
         }
-        Remedy remedy = advice.log().comment("shows the revisions of the changes");
+        Remedy remedy =
+                Subcommand.BACKUP_LOG
+                        .on(history.name())
+                        .withAll(selection.keys().option())
+                        .comment("shows the revisions of the changes");
         if (now > target.revision()) {
             String lineage = target.lineage().map(named -> named + "@").orElse("");
             remedy =
@@ -92,7 +95,11 @@ public final class RevertService {
     /// Decides the action for each key, and changes nothing. The caller closes the plan.
     public RevertPlan plan(RevertRequest request, ProgressListener progress)
             throws IOException, InterruptedException {
-        var changed = new ChangedKeys(request.selection().deletionsOnly(), history.scratch());
+        // A revert writes a key twice only over another client's write, which must remain.
+        boolean lastChangeCounts =
+                request.selection().deletionsOnly()
+                        || request.window() instanceof RevertWindow.Operation;
+        var changed = new ChangedKeys(lastChangeCounts, history.scratch());
         try (var cluster = RunningCluster.open(clusters, history, Remedy.repeat());
                 var _ = history.repository().reader().reuse().open()) {
             return new RevertPlanner(history, cluster, request, changed, progress).plan();

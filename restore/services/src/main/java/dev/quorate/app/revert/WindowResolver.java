@@ -39,13 +39,14 @@ final class WindowResolver {
     WindowResolver(
             TrustedHistory history,
             ChangeSelection selection,
+            RevertWindow named,
             ProgressListener progress,
             TransferListener transfer)
             throws IOException, InterruptedException {
         this.targets = TargetResolver.forKeys(history, new RestoreTarget.Newest(), progress);
         RestorableCatalog catalog = targets.catalog();
         List<LineageId> lineages = catalog.lineages();
-        this.advice = new RevertAdvice(history.name(), selection, lineages.size() > 1);
+        this.advice = new RevertAdvice(history.name(), selection, named, lineages.size() > 1);
         if (lineages.isEmpty()) {
             throw advice.notBackedUp(
                     "cluster %s has no usable backup".formatted(history.name()), Remedy.repeat());
@@ -73,7 +74,8 @@ final class WindowResolver {
     boolean reaches(RevertWindow window) throws IOException {
         return switch (window) {
             case RevertWindow.Times times ->
-                    targets.points().revisionsAt(times.until()).highest().isPresent();
+                    !times.untilNow()
+                            && targets.points().revisionsAt(times.until()).highest().isPresent();
             case RevertWindow.Revisions revisions -> revisions.last() <= running.current().last();
             case RevertWindow.Operation _ -> throw unresolved();
         };
@@ -100,8 +102,12 @@ final class WindowResolver {
         RevisionsAt start = targets.points().revisionsAt(times.since().minusNanos(1));
         // Output shows the time of a change to the millisecond, and the archive has finer ones.
         Instant until = times.until().truncatedTo(ChronoUnit.MILLIS).plusNanos(999_999);
-        RevisionsAt end = targets.points().revisionsAt(until);
+
         var now = new NearestPoint(running.current().lineage(), live, Optional.of(liveAt));
+        RevisionsAt end =
+                times.untilNow()
+                        ? new RevisionsAt(Optional.of(now), Optional.of(now))
+                        : targets.points().revisionsAt(until);
         Optional<WindowBounds> bounds = running.place(times, start, end, now);
         if (bounds.isEmpty()) {
             long first = start.highest().orElse(now).revision() + 1;

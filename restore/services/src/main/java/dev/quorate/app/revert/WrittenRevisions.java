@@ -19,10 +19,7 @@ import java.util.stream.LongStream;
 
 /// The revisions that a revert has written, according to the cluster's history. They include those
 /// of the interrupted runs that it has continued.
-///
-/// @param incomplete the runs that were killed or failed, and may have written more than they
-///   recorded
-record WrittenRevisions(LineageId lineage, NavigableSet<Long> revisions, List<String> incomplete) {
+record WrittenRevisions(LineageId lineage, NavigableSet<Long> revisions) {
     static final String KIND = "revert";
 
     private static final String LINEAGE = "lineage";
@@ -51,7 +48,7 @@ record WrittenRevisions(LineageId lineage, NavigableSet<Long> revisions, List<St
     /// Returns empty if the operation is no revert, or has recorded no write.
     static Optional<WrittenRevisions> of(List<Journal.Operation> all, String id) {
         var revisions = new TreeSet<Long>();
-        var incomplete = new ArrayList<String>();
+
         String lineage = null;
         for (Journal.Operation run : runs(all, id)) {
             for (JournalEntry entry : run.entries()) {
@@ -61,14 +58,10 @@ record WrittenRevisions(LineageId lineage, NavigableSet<Long> revisions, List<St
                     addAll(recorded, revisions);
                 }
             }
-            if (!hasEnded(run, JournalEntry.Outcome.DONE)
-                    && !hasEnded(run, JournalEntry.Outcome.INTERRUPTED)) {
-                incomplete.add(run.id());
-            }
         }
         return lineage == null
                 ? Optional.empty()
-                : Optional.of(new WrittenRevisions(new LineageId(lineage), revisions, incomplete));
+                : Optional.of(new WrittenRevisions(new LineageId(lineage), revisions));
     }
 
     /// Returns the run with an ID, and the unfinished runs of the same revert just before it.
@@ -101,11 +94,16 @@ record WrittenRevisions(LineageId lineage, NavigableSet<Long> revisions, List<St
         }
     }
 
-    void warnIfIncomplete(ProgressListener progress) {
-        for (String run : incomplete) {
-            progress.warning(
-                    "the run %s was killed or failed, so its last second of writes may not be recorded; --operation takes back only recorded writes"
-                            .formatted(run));
+    /// Warns of each run of a revert that may have written more than it has recorded.
+    static void warnOfUnrecorded(
+            List<Journal.Operation> all, String id, ProgressListener progress) {
+        for (Journal.Operation run : runs(all, id)) {
+            if (!hasEnded(run, JournalEntry.Outcome.DONE)
+                    && !hasEnded(run, JournalEntry.Outcome.INTERRUPTED)) {
+                progress.warning(
+                        "the run %s was killed or failed, so its last second of writes may not be recorded; --operation takes back only recorded writes"
+                                .formatted(run.id()));
+            }
         }
     }
 
