@@ -1,9 +1,12 @@
 package dev.quorate.tests.simulation;
 
+import dev.quorate.backup.snapshot.SnapshotBuilder;
+import dev.quorate.backup.snapshot.mvcc.RandomHistory.Change;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.EtcdException.Kind;
+import dev.quorate.manager.etcd.KeyClient;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.WatchClient;
 import dev.quorate.manager.etcd.WatchStream;
@@ -151,14 +154,14 @@ final class DataClient extends ForwardingEtcd implements WatchClient {
                 new MemberId(member.memberId()),
                 at,
                 member.keys().compactRevision(),
-                MemberFiles.hash(member.keys(), at) + error);
+                MemberFiles.hash(member.keys(), at, deployment.transactions) + error);
     }
 
     @Override
     public long snapshot(Endpoint endpoint, OutputStream sink, Duration idleDeadline)
             throws EtcdException, IOException {
         MemberImage sent = deployment.snapshots.send(site.hostOf(endpoint), member(endpoint));
-        byte[] bytes = MemberFiles.database(sent).array();
+        byte[] bytes = MemberFiles.database(sent, deployment.transactions).array();
         sink.write(bytes);
         return bytes.length;
     }
@@ -166,7 +169,12 @@ final class DataClient extends ForwardingEtcd implements WatchClient {
     @Override
     public long countKeys(List<Endpoint> members, long revision, Duration deadline)
             throws EtcdException {
-        return member(members.getFirst()).keys().writes().headMap(revision, true).size();
+        return deployment.transactions.present(member(members.getFirst()).keys(), revision).size();
+    }
+
+    @Override
+    public KeyClient newKeyClient(List<Endpoint> endpoints, Duration deadline) {
+        return deployment.keys.client(ports.program);
     }
 
     @Override
@@ -195,14 +203,8 @@ final class DataClient extends ForwardingEtcd implements WatchClient {
                             new WatchStream.Message.Canceled(keys.compactRevision(), "compacted"));
                 }
                 List<WatchStream.Change> changes =
-                        keys.writes().tailMap(next, true).entrySet().stream()
-                                .map(write ->
-                                        new WatchStream.Change(
-                                                false,
-                                                write.getKey(),
-                                                0,
-                                                MemberFiles.keyValue(
-                                                        write.getKey(), write.getValue())))
+                        deployment.transactions.after(next - 1, keys).stream()
+                                .map(DataClient::watched)
                                 .toList();
                 if (changes.isEmpty()) {
                     return Optional.empty();
@@ -214,6 +216,21 @@ final class DataClient extends ForwardingEtcd implements WatchClient {
             @Override
             public void close() {}
         };
+    }
+
+    /// The model has no TTLs, so only the encoded change names its lease, and no archiver asks.
+    private static WatchStream.Change watched(Change change) {
+        return new WatchStream.Change(
+                change.deleted(),
+                change.main(),
+                0,
+                SnapshotBuilder.keyValue(
+                        change.key(),
+                        change.created(),
+                        change.main(),
+                        change.version(),
+                        change.value(),
+                        change.lease()));
     }
 
     @Override

@@ -77,6 +77,8 @@ final class Deployment implements Site, AutoCloseable {
     final ModelManager deposed = new ModelManager(this, true);
 
     final ModelApplication application = new ModelApplication(this);
+    final ModelTransactions transactions = new ModelTransactions();
+    final ModelKeys keys = new ModelKeys(this);
 
     private final UnaryOperator<String> yaml;
     private boolean wiped;

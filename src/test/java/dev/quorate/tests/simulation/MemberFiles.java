@@ -6,6 +6,7 @@ import static dev.quorate.backup.snapshot.SnapshotBuilder.utf8;
 import dev.quorate.backup.snapshot.SnapshotBuilder;
 import dev.quorate.backup.snapshot.SnapshotBytes;
 import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.snapshot.mvcc.RandomHistory.Change;
 import dev.quorate.manager.simulation.Keyspace;
 import dev.quorate.manager.simulation.MemberHistory;
 import dev.quorate.manager.simulation.MemberImage;
@@ -42,21 +43,18 @@ final class MemberFiles {
         return PREFIX + write;
     }
 
-    /// Returns a write as an encoded `mvccpb.KeyValue`.
-    static byte[] keyValue(long revision, int write) {
-        return SnapshotBuilder.keyValue(key(write), revision, revision, 1, "value " + write, 0);
+    static SnapshotBytes database(MemberImage member, ModelTransactions transactions) {
+        return records(member, Map.of(), transactions).build();
     }
 
-    static SnapshotBytes database(MemberImage member) {
-        return records(member).build();
-    }
-
+    /// Data directories have only ordinary writes.
     private static SnapshotBuilder records(MemberImage member) {
-        return records(member, Map.of());
+        return records(member, Map.of(), new ModelTransactions());
     }
 
     /// @param json the stored form of the members that have more than an ID
-    private static SnapshotBuilder records(MemberImage member, Map<Long, String> json) {
+    private static SnapshotBuilder records(
+            MemberImage member, Map<Long, String> json, ModelTransactions transactions) {
         var builder =
                 SnapshotBuilder.empty()
                         .without("members")
@@ -80,30 +78,28 @@ final class MemberFiles {
         if (keys.compactRevision() > 0) {
             builder.compacted(keys.compactRevision(), keys.compactRevision());
         }
-        records(keys)
-                .forEach((revision, value) ->
-                        builder.record("key", SnapshotBuilder.revision(revision, 0), value, 0));
+        records(keys, transactions.uncompacted(keys, keys.compactRevision()))
+                .forEach((name, value) -> builder.record("key", name, value, 0));
         return builder;
     }
 
-    private static NavigableMap<Long, byte[]> records(Keyspace keys) {
-        var records = new TreeMap<Long, byte[]>();
-        keys.writes()
-                .forEach((revision, write) -> records.put(revision, keyValue(revision, write)));
+    private static NavigableMap<byte[], byte[]> records(Keyspace keys, List<Change> changes) {
+        var records = new TreeMap<byte[], byte[]>(Arrays::compareUnsigned);
+        changes.forEach(change -> records.put(change.name(), change.encoded()));
         if (keys.bumpRevision() > 0) {
-            records.put(keys.bumpRevision(), new byte[0]);
+            records.put(SnapshotBuilder.revision(keys.bumpRevision(), 0), new byte[0]);
         }
         return records;
     }
 
-    /// Computes HashKV (`server/storage/mvcc/hash.go`). A compaction removes no key of the model.
-    static int hash(Keyspace keys, long atRevision) {
+    /// Computes HashKV (`server/storage/mvcc/hash.go`).
+    static int hash(Keyspace keys, long atRevision, ModelTransactions transactions) {
         var checksum = new CRC32C();
         checksum.update(utf8("key"));
-        records(keys)
-                .headMap(atRevision, true)
-                .forEach((revision, value) -> {
-                    checksum.update(SnapshotBuilder.revision(revision, 0));
+        records(keys, transactions.uncompacted(keys, atRevision))
+                .headMap(SnapshotBuilder.revision(atRevision + 1, 0))
+                .forEach((name, value) -> {
+                    checksum.update(name);
                     checksum.update(value);
                 });
         return (int) checksum.getValue();
@@ -136,7 +132,7 @@ final class MemberFiles {
             // A restore takes a Raft snapshot in term 1.
             log.add(new LogRecord(SNAPSHOT, new Message.Writer().number(1, 1).number(2, 1)));
         }
-        write(member, records(member, history.members()), log, directory);
+        write(member, records(member, history.members(), new ModelTransactions()), log, directory);
     }
 
     private record LogRecord(int type, Message.Writer data) {}
@@ -217,17 +213,38 @@ final class MemberFiles {
     }
 
     static Keyspace read(Path snapshot) throws IOException {
+        return read(snapshot, new ModelTransactions());
+    }
+
+    /// @param transactions receives the revisions that are no ordinary writes
+    static Keyspace read(Path snapshot, ModelTransactions transactions) throws IOException {
         var writes = new TreeMap<Long, Integer>();
+        var others = new TreeMap<Long, List<Change>>();
         long bump = 0;
         try (var file = SnapshotFile.open(snapshot)) {
             for (var entry = file.entries(); entry.next(); ) {
                 if (entry.bumpMark()) {
                     bump = entry.main();
-                } else {
-                    String key = new String(entry.key(), StandardCharsets.UTF_8);
+                    continue;
+                }
+                String key = new String(entry.key(), StandardCharsets.UTF_8);
+                if (key.startsWith(PREFIX)) {
                     writes.put(entry.main(), Integer.parseInt(key.substring(PREFIX.length())));
+                } else {
+                    others.computeIfAbsent(entry.main(), _ -> new ArrayList<>())
+                            .add(
+                                    new Change(
+                                            entry.main(),
+                                            entry.sub(),
+                                            key,
+                                            entry.createRevision(),
+                                            entry.version(),
+                                            entry.tombstone(),
+                                            new String(entry.value(), StandardCharsets.UTF_8),
+                                            entry.lease()));
                 }
             }
+            others.forEach((revision, changes) -> writes.put(revision, transactions.idOf(changes)));
             return new Keyspace(writes, file.revision(), file.state().compactRevision(), bump);
         }
     }

@@ -192,7 +192,7 @@ final class ModelPorts {
                     deployment.version,
                     member.members().size(),
                     member.keys().revision(),
-                    MemberFiles.database(member).array().length,
+                    MemberFiles.database(member, deployment.transactions).array().length,
                     List.of());
         }
 
@@ -246,7 +246,7 @@ final class ModelPorts {
         @Override
         public Path prepare(String member, NewCluster formed, Path near) throws IOException {
             program.beforeEffect();
-            Keyspace keys = MemberFiles.read(snapshot);
+            Keyspace keys = MemberFiles.read(snapshot, deployment.transactions);
             if (deployment.restoreToolLosesKey) {
                 keys.writes().pollFirstEntry();
             }

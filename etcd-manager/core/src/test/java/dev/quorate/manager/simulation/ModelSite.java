@@ -145,8 +145,13 @@ public final class ModelSite implements AutoCloseable {
     }
 
     public void compact(int host) {
-        Member member = at(host).process().orElseThrow();
-        var _ = world.raft().propose(member, new Change.Compact(member.data().revision()));
+        compact(host, at(host).process().orElseThrow().data().revision());
+    }
+
+    public void compact(int host, long revision) {
+        var _ =
+                world.raft()
+                        .propose(at(host).process().orElseThrow(), new Change.Compact(revision));
     }
 
     /// Returns what a host's member has applied.
