@@ -1,5 +1,7 @@
 package dev.quorate.backup.kubernetes;
 
+import tools.jackson.databind.JsonNode;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -7,18 +9,20 @@ import java.util.regex.Pattern;
 /// A label selector in the syntax of `kubectl -l`.
 public final class LabelSelector {
     /// The selector that matches every object.
-    public static final LabelSelector ALL = new LabelSelector(List.of());
+    public static final LabelSelector ALL = new LabelSelector("", List.of());
 
     private static final Pattern TERM =
             Pattern.compile(
                     "!\\s*([\\w./-]+)|([\\w./-]+)(?:\\s*(==?|!=)\\s*([\\w.-]*)|\\s+(in|notin)\\s*\\(([\\w.,\\s-]*)\\))?");
 
+    private final String text;
     private final List<Term> terms;
 
     /// @param values empty for any value
     private record Term(String label, List<String> values, boolean negated) {}
 
-    private LabelSelector(List<Term> terms) {
+    private LabelSelector(String text, List<Term> terms) {
+        this.text = text;
         this.terms = terms;
     }
 
@@ -48,11 +52,20 @@ public final class LabelSelector {
                 terms.add(new Term(term.group(2), List.of(), false));
             }
         }
-        return new LabelSelector(terms);
+        return new LabelSelector(text, terms);
+    }
+
+    /// Returns the selector as it was written; empty for [#ALL].
+    public String text() {
+        return text;
     }
 
     public boolean matches(DecodedObject object) {
-        var labels = object.json().path("metadata").path("labels");
+        return matches(object.json());
+    }
+
+    public boolean matches(JsonNode object) {
+        var labels = object.path("metadata").path("labels");
         for (var term : terms) {
             var value = labels.path(term.label());
             var present =

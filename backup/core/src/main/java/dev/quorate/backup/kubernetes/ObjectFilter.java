@@ -106,9 +106,18 @@ public record ObjectFilter(List<Kind> kinds, String namespace, String name) {
                 && (kinds.isEmpty() || kinds.stream().anyMatch(kind -> kind.matches(key)));
     }
 
+    /// Returns the text that [#parse] accepts, as a command-line argument.
+    public String argument() {
+        String listed =
+                kinds.isEmpty()
+                        ? ALL
+                        : kinds.stream().map(Kind::text).collect(Collectors.joining(","));
+        return KeyText.argument(name.isEmpty() ? listed : listed + "/" + name);
+    }
+
     /// Returns the command-line arguments for a filter that has a kind and a name.
     public List<String> arguments() {
-        var object = KeyText.argument(kinds.getFirst().text() + "/" + name);
+        var object = argument();
         return namespace.isEmpty()
                 ? List.of(object)
                 : List.of(object, "-n", KeyText.argument(namespace));

@@ -8,6 +8,7 @@ import dev.quorate.Remedy;
 import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.restore.kubernetes.ObjectOutcome.Action;
 
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -59,6 +60,11 @@ public final class ObjectRestorer {
                             .with(name)
                             .comment("shows what remains; retry when the namespace is gone"));
         }
+    }
+
+    /// Returns whether an interrupted restore has created an object, and has more to do with it.
+    public static boolean isUnfinished(JsonNode live) {
+        return live.at("/metadata/annotations").has(OWNERS_PENDING);
     }
 
     /// Returns whether the cluster still has the very object that the selection names in a backup.

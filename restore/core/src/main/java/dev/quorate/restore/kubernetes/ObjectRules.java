@@ -70,24 +70,24 @@ public final class ObjectRules {
     private ObjectRules() {}
 
     /// Returns the resource of a built-in kind, and otherwise a name that no built-in kind has.
-    static String resource(ResourceKey key) {
+    public static String resource(ResourceKey key) {
         return key.group().equals("apiextensions.k8s.io")
                 ? key.resource()
                 : key.qualifiedResource();
     }
 
-    static int rank(ResourceKey key) {
+    public static int rank(ResourceKey key) {
         return ORDER.indexOf(ORDER.contains(resource(key)) ? resource(key) : "*");
     }
 
     /// Returns whether other objects may need this one, so that it precedes even those that it
     /// owns.
-    static boolean isPrerequisite(ResourceKey key) {
+    public static boolean isPrerequisite(ResourceKey key) {
         return rank(key) < ORDER.indexOf("*");
     }
 
     /// Returns whether deleting the object deletes the objects in it, or of its kind.
-    static boolean isContainer(ResourceKey key) {
+    public static boolean isContainer(ResourceKey key) {
         return resource(key).matches("namespaces|customresourcedefinitions");
     }
 
@@ -108,7 +108,7 @@ public final class ObjectRules {
         return REPLICAS.contains(resource(key));
     }
 
-    static boolean isTransient(ResourceKey key) {
+    public static boolean isTransient(ResourceKey key) {
         return TRANSIENT.contains(resource(key))
                 || (resource(key).equals("configmaps") && key.name().equals("kube-root-ca.crt"));
     }
@@ -135,7 +135,7 @@ public final class ObjectRules {
     }
 
     /// Returns the reference to the controller that is expected to create the object again.
-    static Optional<JsonNode> controller(ResourceKey key, JsonNode object) {
+    public static Optional<JsonNode> controller(ResourceKey key, JsonNode object) {
         return object.at("/metadata/ownerReferences")
                 .valueStream()
                 .filter(owner ->
@@ -143,7 +143,7 @@ public final class ObjectRules {
                 .findFirst();
     }
 
-    static boolean isTerminating(JsonNode object) {
+    public static boolean isTerminating(JsonNode object) {
         return object.at("/metadata/deletionTimestamp").isString();
     }
 

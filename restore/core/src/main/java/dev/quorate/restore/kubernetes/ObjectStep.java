@@ -132,7 +132,7 @@ final class ObjectStep {
     void exists(JsonNode live, boolean abandonedVolume) {
         var volume = body.at("/spec/volumeName").asString("");
         set(Action.EXISTS, "");
-        ownersPending = live.at("/metadata/annotations").has(ObjectRestorer.OWNERS_PENDING);
+        ownersPending = ObjectRestorer.isUnfinished(live);
         liveOwners = live.at("/metadata/ownerReferences");
         if (ObjectRules.isTerminating(live)) {
             set(Action.FAILED, "still terminating; retry when the object is gone");

@@ -1,0 +1,212 @@
+package dev.quorate.restore.kubernetes.fields;
+
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/// Finds the fields in which versions of one object differ. The keys of its lists come from
+/// `managedFields`, so that no schema is needed. Any other list is one value.
+public final class ObjectDiff {
+    /// The metadata that the server assigns, or that belongs to controllers.
+    public static final List<String> NOT_CONTENT =
+            List.of(
+                    "uid",
+                    "resourceVersion",
+                    "selfLink",
+                    "generation",
+                    "creationTimestamp",
+                    "deletionTimestamp",
+                    "deletionGracePeriodSeconds",
+                    "managedFields",
+                    "finalizers",
+                    "ownerReferences");
+
+    /// The names of the properties that identify an item, for each list. Its path has only names.
+    private final Map<List<String>, Set<String>> listKeys = new HashMap<>();
+
+    /// Learns the keys of lists from a version.
+    public ObjectDiff withKeysOf(JsonNode object) {
+        for (JsonNode entry : object.at("/metadata/managedFields")) {
+            addKeys(List.of(), entry.path("fieldsV1"));
+        }
+        return this;
+    }
+
+    private void addKeys(List<String> names, JsonNode fields) {
+        fields.forEachEntry((step, below) -> {
+            if (step.startsWith("k:")) {
+                listKeys.computeIfAbsent(names, _ -> new HashSet<>())
+                        .addAll(FieldOwners.itemKey(step).propertyNames());
+                addKeys(names, below);
+            } else if (step.startsWith("f:") && !below.isEmpty()) {
+                addKeys(
+                        Stream.concat(names.stream(), Stream.of(step.substring(2))).toList(),
+                        below);
+            }
+        });
+    }
+
+    /// Returns a copy with what clients write: without the status, and without the metadata of the
+    /// server and of controllers.
+    public static ObjectNode content(ObjectNode object) {
+        ObjectNode content = object.deepCopy();
+        content.remove("status");
+        if (content.path("metadata") instanceof ObjectNode metadata) {
+            metadata.remove(NOT_CONTENT);
+        }
+        removeNulls(content);
+        return content;
+    }
+
+    /// Versions of the API server differ in whether they write an unset time as null.
+    private static void removeNulls(JsonNode value) {
+        if (value instanceof ObjectNode map) {
+            map.removeNulls();
+        }
+        value.forEach(ObjectDiff::removeNulls);
+    }
+
+    /// Compares numbers by value, because their type depends on the parser.
+    public static boolean same(JsonNode one, JsonNode other) {
+        return one.equals(ObjectDiff::compareValues, other);
+    }
+
+    private static int compareValues(JsonNode one, JsonNode other) {
+        if (one.isNumber() && other.isNumber()) {
+            return one.decimalValue().compareTo(other.decimalValue());
+        }
+        return one.equals(other) ? 0 : 1;
+    }
+
+    /// Returns the differences. An added or removed map is listed by its fields, and an item of a
+    /// list as a whole.
+    public List<FieldDifference> between(JsonNode before, JsonNode after) {
+        var found = new ArrayList<FieldDifference>();
+        compare(FieldPath.ROOT, before, after, found);
+        return found;
+    }
+
+    private void compare(
+            FieldPath path, JsonNode before, JsonNode after, List<FieldDifference> found) {
+        if (same(before, after)) {
+            return;
+        }
+        boolean hasParts = !before.isEmpty() || !after.isEmpty();
+        if (hasParts && isMapOrMissing(before) && isMapOrMissing(after)) {
+            var names = new LinkedHashSet<>(before.propertyNames());
+            names.addAll(after.propertyNames());
+            for (String name : names) {
+                compare(
+                        path.then(new FieldPath.Name(name)),
+                        before.path(name),
+                        after.path(name),
+                        found);
+            }
+            return;
+        }
+        Optional<Map<String, FieldPath.Item>> earlier = items(path, before);
+        Optional<Map<String, FieldPath.Item>> later = items(path, after);
+        if (hasParts && earlier.isPresent() && later.isPresent()) {
+            compareItems(path, before, after, earlier.get(), later.get(), found);
+        } else {
+            found.add(new FieldDifference(path, before, after, false));
+        }
+    }
+
+    private static boolean isMapOrMissing(JsonNode value) {
+        return value.isObject() || value.isMissingNode();
+    }
+
+    private void compareItems(
+            FieldPath path,
+            JsonNode before,
+            JsonNode after,
+            Map<String, FieldPath.Item> earlier,
+            Map<String, FieldPath.Item> later,
+            List<FieldDifference> found) {
+        var all = new LinkedHashMap<>(earlier);
+        all.putAll(later);
+        for (FieldPath.Item item : all.values()) {
+            JsonNode from = item.in(before);
+            JsonNode to = item.in(after);
+            if (from.isMissingNode() || to.isMissingNode()) {
+                found.add(new FieldDifference(path.then(item), from, to, false));
+            } else {
+                compare(path.then(item), from, to, found);
+            }
+        }
+        ArrayNode order = commonKeys(earlier, later);
+        ArrayNode newOrder = commonKeys(later, earlier);
+        if (!same(order, newOrder)) {
+            found.add(new FieldDifference(path, order, newOrder, true));
+        }
+    }
+
+    private static ArrayNode commonKeys(
+            Map<String, FieldPath.Item> ordered, Map<String, FieldPath.Item> other) {
+        ArrayNode keys = JsonNodeFactory.instance.arrayNode();
+        ordered.forEach((text, item) -> {
+            if (other.containsKey(text)) {
+                keys.add(item.key());
+            }
+        });
+        return keys;
+    }
+
+    /// Returns the items of a list by the text of their keys, or empty if the value is compared as
+    /// a whole.
+    private Optional<Map<String, FieldPath.Item>> items(FieldPath path, JsonNode list) {
+        var names = new ArrayList<String>();
+        for (FieldPath.Step step : path.steps()) {
+            if (step instanceof FieldPath.Name(String name)) {
+                names.add(name);
+            }
+        }
+        Set<String> keyNames = listKeys.get(names);
+        if (keyNames == null || !(list.isArray() || list.isMissingNode())) {
+            return Optional.empty();
+        }
+        var items = new LinkedHashMap<String, FieldPath.Item>();
+        for (JsonNode value : list) {
+            FieldPath.Item item = FieldPath.Item.of(value, keyNames);
+            // Kubernetes accepts two variables with one name, and two ports with one number.
+            if (item.key().size() < keyNames.size() || items.put(item.text(), item) != null) {
+                return Optional.empty();
+            }
+        }
+        return Optional.of(items);
+    }
+
+    /// Returns the JSON merge patch (RFC 7386) that turns one version into another.
+    public static ObjectNode mergePatch(JsonNode from, JsonNode to) {
+        ObjectNode patch = JsonNodeFactory.instance.objectNode();
+        for (String name : from.propertyNames()) {
+            if (!to.has(name)) {
+                patch.putNull(name);
+            }
+        }
+        to.forEachEntry((name, value) -> {
+            JsonNode earlier = from.path(name);
+            if (!same(earlier, value)) {
+                patch.set(
+                        name,
+                        earlier.isObject() && value.isObject()
+                                ? mergePatch(earlier, value)
+                                : value);
+            }
+        });
+        return patch;
+    }
+}
