@@ -15,4 +15,18 @@ public record DecodedObject(ObjectNode json, List<String> unknownFields) {
     public String kind() {
         return json.path("kind").asString("");
     }
+
+    /// @throws UnreadableValueException if a field outside the status is missing from [#json]
+    public void requireKnownContent() throws UnreadableValueException {
+        List<String> unknown =
+                unknownFields.stream()
+                        .filter(field -> !field.startsWith("status."))
+                        .distinct()
+                        .toList();
+        if (!unknown.isEmpty()) {
+            throw new UnreadableValueException(
+                    "it has fields that this version of Quorate does not know: "
+                            + String.join(", ", unknown));
+        }
+    }
 }

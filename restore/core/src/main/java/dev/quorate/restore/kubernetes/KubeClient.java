@@ -14,6 +14,7 @@ import io.fabric8.kubernetes.client.jdkhttp.JdkHttpClientFactory;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 import java.io.IOException;
 import java.net.URI;
@@ -49,7 +50,7 @@ public final class KubeClient implements AutoCloseable {
     private volatile Kubeconfig config;
     private final Duration timeout;
     private final HttpClient http;
-    private boolean written;
+    private volatile boolean written;
 
     /// @param warnings the server's warnings, such as those about unknown fields
     public record Response(int status, JsonNode body, List<String> warnings) {
@@ -63,6 +64,11 @@ public final class KubeClient implements AutoCloseable {
 
         public boolean alreadyExists() {
             return body.path("reason").asString("").equals("AlreadyExists");
+        }
+
+        /// Returns whether the object has another version or UID than the request expects.
+        public boolean outdated() {
+            return body.path("reason").asString("").equals("Conflict");
         }
 
         public String message() {
@@ -179,7 +185,7 @@ public final class KubeClient implements AutoCloseable {
     /// @param strict whether an unknown field is an error instead of a warning
     Response create(String collection, JsonNode object, boolean dryRun, boolean strict)
             throws InterruptedException {
-        written |= !dryRun;
+        noteWrite(dryRun);
         return send(
                 "POST",
                 collection
@@ -193,6 +199,33 @@ public final class KubeClient implements AutoCloseable {
     Response patch(String path, JsonNode patch) throws InterruptedException {
         written = true;
         return send("PATCH", path, patch);
+    }
+
+    /// Like [#patch], but a field that the server does not know is an error.
+    public Response patchStrictly(String path, JsonNode patch, boolean dryRun)
+            throws InterruptedException {
+        noteWrite(dryRun);
+        return send(
+                "PATCH", path + "?fieldValidation=Strict" + (dryRun ? "&dryRun=All" : ""), patch);
+    }
+
+    /// Deletes one version of an object. Its dependents follow, as with kubectl.
+    public Response delete(String path, String uid, String resourceVersion, boolean dryRun)
+            throws InterruptedException {
+        noteWrite(dryRun);
+        ObjectNode options = JSON.createObjectNode().put("propagationPolicy", "Background");
+        options.putObject("preconditions").put("uid", uid).put("resourceVersion", resourceVersion);
+        if (dryRun) {
+            // With a body, the server ignores the options in the query.
+            options.putArray("dryRun").add("All");
+        }
+        return send("DELETE", path, options);
+    }
+
+    private void noteWrite(boolean dryRun) {
+        if (!dryRun) {
+            written = true;
+        }
     }
 
     private HttpRequest.Builder request(String path) {
@@ -275,7 +308,7 @@ public final class KubeClient implements AutoCloseable {
         return ErrorCode.KUBE_API_UNAVAILABLE.error(
                 "cannot use the API server at %s: %s".formatted(config.server(), reason),
                 written
-                        ? "Objects that were already created remain, and a second run skips them."
+                        ? "Objects that were already written remain, and a second run skips them."
                         : "Nothing was changed.",
                 Remedy.check(
                         "check that kubectl works with the same kubeconfig, then run the same"

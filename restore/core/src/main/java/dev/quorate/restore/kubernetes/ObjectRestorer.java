@@ -20,6 +20,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 
 /// Re-creates backed-up objects through the API server. Existing objects are left as they are.
 ///
@@ -90,20 +92,29 @@ public final class ObjectRestorer {
     public static ObjectRestorer plan(
             KubeClient api, ObjectSelection selection, ObjectSelection.Contents contents)
             throws InterruptedException {
-        var restorer = new ObjectRestorer(api);
-        for (var entry : contents.entries()) {
-            var step = new ObjectStep(entry);
-            step.guard(() -> restorer.plan(step, selection.names(step.key)));
-            restorer.steps.add(step);
-            if (step.is("customresourcedefinitions") && step.action == Action.CREATE) {
-                restorer.definitions.put(step.key, step);
-            }
-        }
+        var restorer = plan(api, contents.entries(), selection::names);
         for (var entry : contents.unreadable()) {
             var step = new ObjectStep(entry);
             if (!api.get(step.path(step.key.name())).ok()) {
                 step.set(Action.FAILED, "cannot check its owner: " + entry.problem());
                 restorer.steps.add(step);
+            }
+        }
+        return restorer;
+    }
+
+    /// @param entries in the order of creation
+    /// @param named tells the objects that the user has asked for by name
+    public static ObjectRestorer plan(
+            KubeClient api, List<ObjectSelection.Entry> entries, Predicate<ResourceKey> named)
+            throws InterruptedException {
+        var restorer = new ObjectRestorer(api);
+        for (var entry : entries) {
+            var step = new ObjectStep(entry);
+            step.guard(() -> restorer.plan(step, named.test(step.key)));
+            restorer.steps.add(step);
+            if (step.is("customresourcedefinitions") && step.action == Action.CREATE) {
+                restorer.definitions.put(step.key, step);
             }
         }
         return restorer;
@@ -209,6 +220,13 @@ public final class ObjectRestorer {
                 .toList();
     }
 
+    public void forEachOutcome(BiConsumer<ResourceKey, ObjectOutcome> visitor) {
+        steps.forEach(step ->
+                visitor.accept(
+                        step.key,
+                        ObjectOutcome.of(step.key, step.action, step.detail, step.warnings)));
+    }
+
     /// Returns the commands that remove the causes of failures.
     public List<Remedy> remedies() {
         return List.copyOf(remedies);
@@ -216,7 +234,7 @@ public final class ObjectRestorer {
 
     /// Returns whether [#apply] would change the cluster.
     public boolean hasChanges() {
-        return steps.stream().anyMatch(step -> step.action == Action.CREATE || step.ownersPending);
+        return steps.stream().anyMatch(step -> step.isToCreate() || step.ownersPending);
     }
 
     /// Validates the objects on the server, except those that depend on a namespace, a definition,
@@ -248,13 +266,18 @@ public final class ObjectRestorer {
         absent.add(step.key.resource() + "/" + step.key.name());
     }
 
-    /// Creates the objects. An object that the server rejects does not stop the others.
-    public void apply() throws InterruptedException {
+    /// Creates some objects ahead of [#apply].
+    public void create(Predicate<ResourceKey> wanted) throws InterruptedException {
         for (var step : steps) {
-            if (step.action == Action.CREATE) {
+            if (step.isToCreate() && wanted.test(step.key)) {
                 step.guard(() -> create(step));
             }
         }
+    }
+
+    /// Creates the objects. An object that the server rejects does not stop the others.
+    public void apply() throws InterruptedException {
+        create(_ -> true);
         // The new definitions have added kinds.
         discovery = new ApiDiscovery(api);
         for (var step : steps) {

@@ -104,7 +104,7 @@ public final class ObjectRules {
         return Optional.of(new ResourceKey("", "services", key.namespace(), key.name()));
     }
 
-    static boolean isReplica(ResourceKey key) {
+    public static boolean isReplica(ResourceKey key) {
         return REPLICAS.contains(resource(key));
     }
 

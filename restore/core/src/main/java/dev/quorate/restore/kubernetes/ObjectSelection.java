@@ -43,7 +43,7 @@ public record ObjectSelection(String kind, String namespace, String name) {
             String problem,
             String uid,
             List<String> owners) {
-        static Entry of(ResourceKey key, DecodedObject object) {
+        public static Entry of(ResourceKey key, DecodedObject object) {
             var metadata = object.json().path("metadata");
             return new Entry(
                     key,
@@ -162,7 +162,7 @@ public record ObjectSelection(String kind, String namespace, String name) {
     }
 
     /// Orders by kind, and moves objects before an owner whose controller might replace them.
-    private static List<Entry> ordered(List<Entry> entries) {
+    public static List<Entry> ordered(List<Entry> entries) {
         entries.sort(
                 Comparator.comparingInt((Entry entry) -> ObjectRules.rank(entry.key()))
                         .thenComparing(entry -> entry.key().text()));

@@ -70,6 +70,10 @@ final class ObjectStep {
         return ObjectRules.resource(key).equals(resource);
     }
 
+    boolean isToCreate() {
+        return action == Action.CREATE || action == Action.VALIDATED;
+    }
+
     boolean isDefaultAccount() {
         return is("serviceaccounts") && key.name().equals("default");
     }

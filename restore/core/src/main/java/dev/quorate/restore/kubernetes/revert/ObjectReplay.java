@@ -32,6 +32,7 @@ public final class ObjectReplay {
     private Optional<ObjectNode> present;
 
     private Optional<ObjectNode> lastPresent;
+    private Optional<ObjectNode> deleted = Optional.empty();
     private long revision;
     private boolean terminating;
     private boolean deletionBeganEarlier;
@@ -118,6 +119,9 @@ public final class ObjectReplay {
         }
         if (inWindow && isSelected(change)) {
             deletionSelected = change.after().isEmpty();
+            if (deletionSelected) {
+                deleted = change.before();
+            }
             if (reverted == null || scope.deletionsOnly()) {
                 reverted = new RevertedObject(change.before());
             }
@@ -183,7 +187,7 @@ public final class ObjectReplay {
         releaseDeletion();
         long version =
                 live.map(object -> object.at("/metadata/resourceVersion").asLong(0)).orElse(0L);
-        if (live.isPresent() && version == revision) {
+        if (live.isPresent() ? version == revision : present.isEmpty() && !terminating) {
             return;
         }
         if (live.isPresent()
@@ -201,6 +205,21 @@ public final class ObjectReplay {
     /// Returns whether the object has a selected change.
     public boolean isSelected() {
         return reverted != null;
+    }
+
+    /// Returns whether the object exists after the last version.
+    public boolean isPresent() {
+        return present.isPresent();
+    }
+
+    /// Returns whether the object would not exist without the selected changes.
+    public boolean isCreated() {
+        return Objects.requireNonNull(reverted).content(true).isEmpty();
+    }
+
+    /// Returns the version before the last selected deletion.
+    public Optional<ObjectNode> deleted() {
+        return deleted;
     }
 
     /// Returns the last version that was not terminating.
