@@ -136,6 +136,12 @@ public final class ObjectDiff {
             Map<String, FieldPath.Item> earlier,
             Map<String, FieldPath.Item> later,
             List<FieldDifference> found) {
+        // The order comes first, because a new item is placed by its neighbors.
+        ArrayNode order = commonKeys(earlier, later);
+        ArrayNode newOrder = commonKeys(later, earlier);
+        if (!same(order, newOrder)) {
+            found.add(new FieldDifference(path, order, newOrder, true));
+        }
         var all = new LinkedHashMap<>(earlier);
         all.putAll(later);
         for (FieldPath.Item item : all.values()) {
@@ -146,11 +152,6 @@ public final class ObjectDiff {
             } else {
                 compare(path.then(item), from, to, found);
             }
-        }
-        ArrayNode order = commonKeys(earlier, later);
-        ArrayNode newOrder = commonKeys(later, earlier);
-        if (!same(order, newOrder)) {
-            found.add(new FieldDifference(path, order, newOrder, true));
         }
     }
 
