@@ -71,6 +71,7 @@ public enum Subcommand {
     KUBE_HISTORY("kube history", StoreUse.DECRYPTS),
     KUBE_LIST("kube list", StoreUse.DECRYPTS),
     KUBE_RESTORE("kube restore", StoreUse.DECRYPTS),
+    KUBE_REVERT("kube revert", StoreUse.DECRYPTS),
     MEMBER_ADD("member add", StoreUse.NONE),
     MEMBER_LIST("member list", StoreUse.NONE),
     MEMBER_LOGS("member logs", StoreUse.NONE),

@@ -378,7 +378,7 @@ class ArchitectureTest {
                     BranchSelector.<init>: TrustedHistory
                     Timeline.of: DeleteSearch TrustedHistory
                     RestorePointResolver.(<init>|resolve): TargetResolver
-                    TargetResolver.<init>: KeyRestoreService RestorePlanner
+                    TargetResolver.<init>: TargetResolver RestorePlanner
                     """)
     void onlyTheGuardsCrossABoundary(String method, String callers) {
         var found =
@@ -400,7 +400,7 @@ class ArchitectureTest {
         noClasses()
                 .that()
                 .haveNameMatching(
-                        ".*\\.(TargetResolver|KeyRestoreService|KeyHistoryService|KubeRestoreService|RestoreAdvisor|kube\\.\\w+Service)(\\$.*)?")
+                        ".*\\.(TargetResolver|KeyRestoreService|KeyHistoryService|KubeRestoreService|RestoreAdvisor|revert\\.\\w+|kube\\.\\w+Service)(\\$.*)?")
                 .should()
                 .dependOnClassesThat()
                 .haveNameMatching(".*\\.BackupScope(\\$.*)?")

@@ -73,6 +73,7 @@ import dev.quorate.cli.kube.KubeGetCommand;
 import dev.quorate.cli.kube.KubeHistoryCommand;
 import dev.quorate.cli.kube.KubeListCommand;
 import dev.quorate.cli.kube.KubeRestoreCommand;
+import dev.quorate.cli.kube.KubeRevertCommand;
 import dev.quorate.cli.maintenance.ClusterDefragCommand;
 import dev.quorate.cli.maintenance.ClusterLoadTestCommand;
 import dev.quorate.cli.maintenance.ClusterUpgradeCommand;
@@ -269,6 +270,7 @@ final class Commands {
                 new Verb("history", KubeHistoryCommand::new),
                 new Verb("diff", KubeDiffCommand::new),
                 new Verb("deleted", KubeDeletedCommand::new),
+                new Verb("revert", KubeRevertCommand::new),
                 new Verb("restore", KubeRestoreCommand::new));
     }
 

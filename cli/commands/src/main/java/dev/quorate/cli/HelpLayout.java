@@ -55,7 +55,6 @@ final class HelpLayout {
                     Map.entry("--from-file", "Restore target"),
                     Map.entry(DiskReserveOption.NAME, "Safety overrides"),
                     Map.entry("--confirm", "Confirmation"),
-                    Map.entry("--exclude", "Key selection"),
                     Map.entry("--timeout", "Timeouts"),
                     Map.entry("--wait", "Timeouts"),
                     Map.entry("--output", "Output"),
@@ -108,6 +107,7 @@ final class HelpLayout {
                     "cluster forget",
                     "cluster take-over",
                     "kube restore",
+                    "kube revert",
                     "revert",
                     "certs rotate-ca start",
                     "certs rotate-ca finish",
@@ -155,6 +155,7 @@ final class HelpLayout {
                     "(restore|kube) .* --(store|identity|output)",
                     "restore .* --etcd-version",
                     "revert --(store|identity|output|operation)",
+                    "kube revert --(context|show-secrets|include-unknown|encryption-config)",
                     "kube diff --(before-delete|from-backup|to-backup)",
                     "cluster adopt"
                         + " --(signing-key|deployment|context|installation|file|confirm|output)");

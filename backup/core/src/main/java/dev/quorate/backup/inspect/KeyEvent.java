@@ -1,6 +1,7 @@
 package dev.quorate.backup.inspect;
 
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.snapshot.mvcc.KeyValue;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -43,7 +44,34 @@ public record KeyEvent(
     public enum Kind {
         CREATED,
         CHANGED,
-        DELETED
+        DELETED;
+
+        static Kind of(boolean deletion, KeyValue pair) {
+            if (deletion) {
+                return DELETED;
+            }
+            return pair.version() == 1 ? CREATED : CHANGED;
+        }
+    }
+
+    /// Returns a change from a watch, which tells neither its time nor its position in the
+    /// revision.
+    public static KeyEvent untimed(
+            LineageId lineage, long revision, boolean deletion, KeyValue pair) {
+        return new KeyEvent(
+                lineage,
+                revision,
+                0,
+                Kind.of(deletion, pair),
+                pair.key(),
+                pair.value(),
+                pair.value().length,
+                pair.createRevision(),
+                pair.version(),
+                pair.lease(),
+                Instant.MIN,
+                Instant.MAX,
+                false);
     }
 
     KeyEvent at(Instant earliest, Instant latest) {

@@ -299,19 +299,11 @@ public record KeyHistory(
 
         private KeyEvent change(
                 boolean deletion, long revision, long sub, KeyValue pair, TimelinePart range) {
-            Kind kind;
-            if (deletion) {
-                kind = Kind.DELETED;
-            } else if (pair.version() == 1) {
-                kind = Kind.CREATED;
-            } else {
-                kind = Kind.CHANGED;
-            }
             return new KeyEvent(
                     range.lineage(),
                     revision,
                     sub,
-                    kind,
+                    Kind.of(deletion, pair),
                     pair.key(),
                     query.values() ? pair.value() : NO_VALUE,
                     pair.value().length,

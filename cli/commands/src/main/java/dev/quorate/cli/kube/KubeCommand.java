@@ -12,6 +12,7 @@ import picocli.CommandLine.Command;
         footer = {
             "  quorate kube list -c prod -n shop --to-time now-1h",
             "  quorate kube deleted -c prod --since 1h",
-            "  quorate kube restore -c prod --namespace shop --kubeconfig admin.conf"
+            "  quorate kube restore -c prod --namespace shop --kubeconfig admin.conf",
+            "  quorate kube revert -c prod -n shop --since now-20m --until now --by deploy-pipeline"
         })
 public final class KubeCommand extends CommandGroup {}

@@ -15,7 +15,6 @@ import dev.quorate.cli.option.TargetOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Table;
-import dev.quorate.restore.kubernetes.Kubeconfig;
 import dev.quorate.restore.kubernetes.ObjectOutcome;
 import dev.quorate.restore.kubernetes.ObjectOutcome.Action;
 import dev.quorate.restore.kubernetes.ObjectSelection;
@@ -29,7 +28,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -65,19 +63,7 @@ public final class KubeRestoreCommand extends BaseCommand {
             description = "The namespace to restore, or that of the object.")
     private String namespace = "";
 
-    @Option(
-            names = "--kubeconfig",
-            paramLabel = "FILE",
-            description =
-                    "The kubeconfig file (default: KUBECONFIG, ~/.kube/config, or the pod's service"
-                            + " account).")
-    private @Nullable Path kubeconfig;
-
-    @Option(
-            names = "--context",
-            paramLabel = "NAME",
-            description = "The kubeconfig context (default: the current context).")
-    private @Nullable String context;
+    @Mixin private KubeconfigOptions server;
 
     @Option(
             names = "--confirm",
@@ -119,12 +105,7 @@ public final class KubeRestoreCommand extends BaseCommand {
                         .choosing(history.choice())
                         .withIdentities(identity.identities())) {
             ObjectDecoder decoder = storage.decoder(scope);
-            var config =
-                    Kubeconfig.find(
-                            new Kubeconfig.Selection(
-                                    Optional.ofNullable(kubeconfig), Optional.ofNullable(context)),
-                            environment().variables(),
-                            "rbac.restoreObjects");
+            var config = server.find(environment().variables(), "rbac.restoreObjects");
             var service =
                     services()
                             .kubeRestores(
@@ -190,8 +171,7 @@ public final class KubeRestoreCommand extends BaseCommand {
 
     private List<String> options() {
         return Stream.of(
-                        kubeconfigOption(),
-                        context == null ? List.<String>of() : List.of("--context", context),
+                        server.recordedArguments(environment().variables()),
                         store.arguments(),
                         identity.arguments(),
                         trust.arguments(),
@@ -199,15 +179,6 @@ public final class KubeRestoreCommand extends BaseCommand {
                         storage.arguments())
                 .flatMap(List::stream)
                 .toList();
-    }
-
-    private List<String> kubeconfigOption() {
-        List<Path> files =
-                kubeconfig == null
-                        ? Kubeconfig.locate(environment().variables())
-                        : List.of(kubeconfig);
-        // The option takes one file. Several come from KUBECONFIG again.
-        return files.size() == 1 ? List.of("--kubeconfig", files.getFirst().toString()) : List.of();
     }
 
     private void printPlan(KubeRestoreService.Result plan) {

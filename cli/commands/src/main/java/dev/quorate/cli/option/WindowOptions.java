@@ -14,7 +14,6 @@ import picocli.CommandLine.ParameterException;
 
 import java.time.Instant;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /// The options that name the window of a revert.
 public final class WindowOptions {
@@ -37,12 +36,6 @@ public final class WindowOptions {
                             + " LINEAGE@FIRST-LAST are valid too.")
     private RevertWindow.@Nullable Revisions revisions;
 
-    @Option(
-            names = "--operation",
-            paramLabel = "ID",
-            description = "Take back an earlier revert, which printed this ID.")
-    private @Nullable String operation;
-
     /// These read as "go back to", so they only get the right command as their error.
     @Option(names = "--to-revision", hidden = true, description = "Refused: use --revisions.")
     private @Nullable String toRevision;
@@ -54,19 +47,15 @@ public final class WindowOptions {
     public RevertWindow window(Instant now, Remedy command, CommandLine commandLine) {
         refuseTarget(now, command, commandLine);
         boolean timed = since != null || until != null;
-        if (Stream.of(timed, revisions != null, operation != null).filter(given -> given).count()
-                != 1) {
+        if (timed == (revisions != null)) {
             throw new ParameterException(
                     commandLine,
-                    "name one window: --since TIME --until TIME, --revisions FIRST-LAST or"
-                            + " --operation ID");
+                    "name one window: --since TIME --until TIME, or --revisions FIRST-LAST");
         }
         if (revisions != null) {
             return revisions;
         }
-        if (operation != null) {
-            return new RevertWindow.Operation(operation);
-        }
+
         if (since == null) {
             throw new ParameterException(commandLine, "--until requires --since");
         }

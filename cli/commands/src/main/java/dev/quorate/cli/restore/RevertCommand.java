@@ -1,8 +1,6 @@
 package dev.quorate.cli.restore;
 
 import dev.quorate.OperatorException;
-import dev.quorate.Remedy;
-import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.revert.RevertPlan;
@@ -14,7 +12,6 @@ import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
-import dev.quorate.cli.option.ConfirmOptions;
 import dev.quorate.cli.option.DiskReserveOption;
 import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.IdentityOption;
@@ -26,8 +23,8 @@ import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.option.WindowOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.ShutdownHook;
-import dev.quorate.restore.keys.OnConflict;
 import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.revert.RevertCommands;
 import dev.quorate.restore.revert.RevertWindow;
 
 import org.jspecify.annotations.Nullable;
@@ -75,22 +72,15 @@ public final class RevertCommand extends BaseCommand {
             description = "Leave out the keys with this prefix. Repeatable.")
     private List<KeyBytes> excluded = new ArrayList<>();
 
-    @Option(
-            names = "--on-conflict",
-            paramLabel = "POLICY",
-            description =
-                    "What to do if a key was changed after the window: fail (default; writes"
-                            + " nothing), skip or overwrite.")
-    private OnConflict policy = OnConflict.FAIL;
-
     @Option(names = "--values", description = "Also show the current and the reverted values.")
     private boolean values;
 
     @Option(
-            names = "--confirm",
-            paramLabel = "NAME",
-            description = "Name of the cluster, to confirm a plan that deletes keys.")
-    private @Nullable String confirm;
+            names = "--operation",
+            paramLabel = "ID",
+            description =
+                    "Take back an earlier revert, which printed this ID, instead of a window.")
+    private @Nullable String operation;
 
     @Mixin private WindowOptions window;
     @Mixin private ClusterOption option;
@@ -98,7 +88,7 @@ public final class RevertCommand extends BaseCommand {
     @Mixin private IdentityOption identity;
     @Mixin private TrustOption trust;
     @Mixin private HistoryOptions history;
-    @Mixin private ConfirmOptions change;
+    @Mixin private RevertOptions revert;
     @Mixin private OutputOptions output;
     @Mixin DiskReserveOption reserve;
 
@@ -106,15 +96,15 @@ public final class RevertCommand extends BaseCommand {
     public Integer call() throws IOException, InterruptedException {
         ChangeSelection selection = selection();
         String cluster = option.required();
+        RevertCommands commands = RevertCommands.of(cluster, selection);
         Optional<RestoreTarget.Revision> target = window.targetRevision(spec.commandLine());
         if (target.isPresent()) {
             try (BackupScope scope = openScope(cluster)) {
-                throw service(scope).refuseTarget(selection, target.get());
+                throw service(scope).refuseTarget(commands, target.get());
             }
         }
-        Remedy command = Subcommand.REVERT.on(cluster).withAll(selection.arguments());
-        RevertWindow named =
-                window.window(services().clock().instant(), command, spec.commandLine());
+
+        RevertWindow named = window(commands);
         List<String> access =
                 Stream.of(
                                 store.arguments(),
@@ -127,16 +117,32 @@ public final class RevertCommand extends BaseCommand {
             RevertService service = service(scope);
             try (RevertPlan plan =
                     service.plan(
-                            new RevertRequest(selection, named, policy, values, access),
+                            new RevertRequest(selection, named, revert.policy, values, access),
                             terminal())) {
                 var view = new RevertView(terminal(), output.format, values);
                 view.plan(plan, selection);
                 checkConflicts(plan, view);
-                RevertResult result = change.dryRun ? plan.unapplied(true) : apply(service, plan);
+                RevertResult result =
+                        revert.change.dryRun ? plan.unapplied(true) : apply(service, plan);
                 view.result(plan, result);
                 return result.changedMeanwhile() > 0 ? ExitCode.WARNINGS : ExitCode.DONE;
             }
         }
+    }
+
+    private RevertWindow window(RevertCommands commands) {
+        if (operation == null) {
+            return window.window(
+                    services().clock().instant(), commands.revert(), spec.commandLine());
+        }
+        givenOptions()
+                .refuse(
+                        "cannot be used with --operation",
+                        "--since",
+                        "--until",
+                        "--revisions",
+                        "--to-time");
+        return new RevertWindow.Operation(operation);
     }
 
     private ChangeSelection selection() {
@@ -173,30 +179,16 @@ public final class RevertCommand extends BaseCommand {
             if (!output.format.document()) {
                 throw conflicts;
             }
-            view.document(plan, plan.unapplied(change.dryRun));
+            view.document(plan, plan.unapplied(revert.change.dryRun));
             throw new AfterOutputException(conflicts);
         }
     }
 
     private RevertResult apply(RevertService service, RevertPlan plan)
             throws IOException, InterruptedException {
-        if (plan.deletions() > 0 || (plan.writes() > 0 && confirm != null)) {
-            terminal()
-                    .confirmByName(
-                            change,
-                            confirm,
-                            plan.cluster(),
-                            "This writes %s in cluster \"%s\", and deletes %d of them."
-                                    .formatted(
-                                            Text.count(plan.writes(), "key"),
-                                            plan.cluster(),
-                                            plan.deletions()));
-        } else if (plan.writes() > 0) {
-            terminal()
-                    .confirm(
-                            change,
-                            "Revert %s in cluster \"%s\""
-                                    .formatted(Text.count(plan.writes(), "key"), plan.cluster()));
+        if (plan.writes() > 0) {
+            revert.confirm(
+                    terminal(), plan.cluster(), Text.count(plan.writes(), "key"), plan.deletions());
         }
         try (var _ = ShutdownHook.of(plan::interrupt)) {
             return service.apply(plan, caller(), terminal());

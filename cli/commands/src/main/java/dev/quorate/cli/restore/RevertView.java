@@ -11,7 +11,6 @@ import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.DocumentStream;
 import dev.quorate.cli.output.Format;
 import dev.quorate.restore.keys.ActionCounts;
-import dev.quorate.restore.revert.ChangeSpan;
 
 import java.io.IOException;
 import java.util.List;
@@ -33,7 +32,7 @@ record RevertView(Terminal terminal, Format format, boolean values) {
         }
         ActionCounts counts = planned.counts();
         out.accept(RestoreView.field("Cluster", plan.cluster()));
-        out.accept(RestoreView.field("Window", window(planned.window().get())));
+        out.accept(RestoreView.field("Window", planned.window().get().text()));
         out.accept(
                 RestoreView.field(
                         "Keys",
@@ -69,15 +68,6 @@ record RevertView(Terminal terminal, Format format, boolean values) {
             out.accept("");
             lines.forEach(out);
         }
-    }
-
-    private static String window(ChangeSpan span) {
-        String end = Text.exactTime(span.notAfter());
-        String times =
-                span.notBefore()
-                        .map(start -> "between %s and %s".formatted(Text.exactTime(start), end))
-                        .orElse("before " + end);
-        return span.revisions().text() + ", " + times;
     }
 
     /// Prints every key, and then the result.

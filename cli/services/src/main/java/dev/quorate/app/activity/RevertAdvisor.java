@@ -4,15 +4,12 @@ import static dev.quorate.app.ProgressListener.NONE;
 
 import dev.quorate.KeyText;
 import dev.quorate.Remedy;
-import dev.quorate.Subcommand;
-import dev.quorate.Text;
 import dev.quorate.app.activity.MinuteFile.Minute;
 import dev.quorate.app.activity.RestoreAdvice.Changes;
 import dev.quorate.app.activity.RestoreAdvice.Command;
 import dev.quorate.app.backup.KeyHistoryService;
 import dev.quorate.app.revert.RevertService;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.inspect.ChangeSelection;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.HistoryVisitor;
@@ -20,6 +17,7 @@ import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.Timeline.LineageHistory;
 import dev.quorate.backup.inspect.TimelinePart;
+import dev.quorate.restore.revert.RevertCommands;
 import dev.quorate.restore.revert.RevertWindow;
 
 import java.io.IOException;
@@ -70,16 +68,7 @@ final class RevertAdvisor {
 
     /// Returns the command for a window as it was given, without reading the backups.
     Remedy uncounted(ChangeSelection selection, RevertWindow window) {
-        Remedy revert = Subcommand.REVERT.on(cluster).withAll(selection.arguments());
-        return switch (window) {
-            case RevertWindow.Times(Instant since, Instant until, _) ->
-                    revert.with("--since", Text.exactTime(since), "--until", Text.exactTime(until));
-            case RevertWindow.Revisions(Optional<LineageId> lineage, long first, long last) ->
-                    revert.with(
-                            "--revisions",
-                            new RevisionRange(lineage.orElseThrow(), first, last).argument(true));
-            case RevertWindow.Operation(String id) -> revert.with("--operation", id);
-        };
+        return RevertCommands.of(cluster, selection).revert().withAll(window.arguments());
     }
 
     /// Returns a dry run for whole minutes, without reading the backups.

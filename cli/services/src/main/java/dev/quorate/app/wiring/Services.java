@@ -83,6 +83,7 @@ import dev.quorate.app.restore.RestoreLeftovers;
 import dev.quorate.app.restore.RestoreRun;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.restore.RunbookService;
+import dev.quorate.app.revert.KubeRevertService;
 import dev.quorate.app.revert.RevertService;
 import dev.quorate.app.snapshot.SnapshotFileService;
 import dev.quorate.app.status.LiveStatus;
@@ -508,6 +509,10 @@ public final class Services {
 
     public RevertService reverts(TrustedHistory history) {
         return new RevertService(clusters, history);
+    }
+
+    public KubeRevertService kubeReverts(TrustedHistory history, ObjectDecoder decoder) {
+        return new KubeRevertService(clusters, history, decoder);
     }
 
     public KubeRestoreService kubeRestores(

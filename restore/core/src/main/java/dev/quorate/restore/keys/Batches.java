@@ -3,7 +3,6 @@ package dev.quorate.restore.keys;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /// Groups keys into transactions. etcd does not tell its limits, so a transaction is as large as
 /// its defaults allow, and is halved if etcd refuses it.
@@ -30,9 +29,8 @@ final class Batches<T> {
         this.transaction = transaction;
     }
 
-    void add(T item, byte[] key, Optional<byte[]> value) throws IOException, InterruptedException {
-        long bytes =
-                2L * key.length + value.map(present -> present.length).orElse(0) + FRAMING_BYTES;
+    void add(T item, int keyBytes, int valueBytes) throws IOException, InterruptedException {
+        long bytes = 2L * keyBytes + valueBytes + FRAMING_BYTES;
         if (waiting.size() == KEYS_MAX || waitingBytes + bytes > BYTES_MAX) {
             flush();
         }

@@ -1,6 +1,5 @@
 package dev.quorate.restore.keys;
 
-import dev.quorate.ErrorCode;
 import dev.quorate.KeyText;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
@@ -16,7 +15,6 @@ import java.util.Optional;
 /// Compares wanted keys with a running cluster, and keeps the action for each in a scratch file.
 /// `revert` and `restore keys` both write through a plan and its [KeyWriter].
 public final class KeyPlan implements Closeable {
-    private static final int CONFLICTS_NAMED = 5;
 
     private final KeySpool spool;
     private final KeySummary summary;
@@ -50,7 +48,7 @@ public final class KeyPlan implements Closeable {
         var plan = new KeyPlan(new KeySpool(scratch), new KeySummary(scope));
         try {
             var batches = new Batches<WantedKey>(keys -> plan.add(keys, live, liveValues));
-            wanted.forEach(key -> batches.add(key, key.key(), key.value()));
+            wanted.forEach(key -> batches.add(key, key.key().length, key.valueBytes()));
             batches.flush();
             return plan;
         } catch (Throwable failed) {
@@ -69,20 +67,16 @@ public final class KeyPlan implements Closeable {
             Optional<byte[]> liveValue = state.map(KeyClient.Value::bytes);
             var planned =
                     new PlannedKey(
-                            wanted.action(state),
+                            state.map(wanted::actionFor).orElseGet(wanted::actionIfAbsent),
                             wanted.key(),
                             wanted.value(),
-                            sizeOf(wanted.value()),
-                            WantedKey.revisionOf(state),
-                            sizeOf(liveValue),
+                            wanted.valueBytes(),
+                            state.map(KeyClient.Value::modRevision).orElse(0L),
+                            liveValue.map(bytes -> bytes.length).orElse(0),
                             liveValues ? liveValue : Optional.empty());
             summary.add(planned);
             planned.writeTo(spool.append());
         }
-    }
-
-    private static int sizeOf(Optional<byte[]> value) {
-        return value.map(bytes -> bytes.length).orElse(0);
     }
 
     public KeySummary summary() {
@@ -103,23 +97,12 @@ public final class KeyPlan implements Closeable {
         if (policy != OnConflict.FAIL || conflicts == 0) {
             return;
         }
-        List<String> named =
+        throw OnConflict.refusal(
+                Text.count(conflicts, "key has", "keys have") + " " + problem,
                 summary.first(KeyAction.CONFLICT).stream()
-                        .limit(CONFLICTS_NAMED)
                         .map(key -> KeyText.of(key.key()))
-                        .toList();
-        throw ErrorCode.KEYS_CONFLICT.error(
-                "%s %s: %s%s"
-                        .formatted(
-                                Text.count(conflicts, "key has", "keys have"),
-                                problem,
-                                String.join(", ", named),
-                                conflicts > named.size() ? ", ..." : ""),
-                command.with("--on-conflict", "skip")
-                        .comment("leaves these keys as they are")
-                        .or(
-                                command.with("--on-conflict", "overwrite")
-                                        .comment("discards their current state")));
+                        .toList(),
+                command);
     }
 
     @Override

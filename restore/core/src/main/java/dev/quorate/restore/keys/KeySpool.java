@@ -4,6 +4,8 @@ import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.local.ScratchDirectory;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
@@ -59,12 +61,13 @@ public final class KeySpool implements Closeable {
         }
     }
 
-    public static void writeBytes(DataOutputStream out, Optional<byte[]> bytes) throws IOException {
-        if (bytes.isEmpty()) {
+    public static void writeBytes(DataOutputStream out, byte @Nullable [] bytes)
+            throws IOException {
+        if (bytes == null) {
             out.writeInt(ABSENT);
         } else {
-            out.writeInt(bytes.get().length);
-            out.write(bytes.get());
+            out.writeInt(bytes.length);
+            out.write(bytes);
         }
     }
 

@@ -57,7 +57,7 @@ public final class KeyWriter {
             if (key.action() == KeyAction.CREATE && touched.test(key.key())) {
                 changed++;
             } else if (key.isWritten(policy)) {
-                batches.add(key, key.key(), key.value());
+                batches.add(key, key.key().length, key.bytes());
             }
         });
         batches.flush();
@@ -87,7 +87,8 @@ public final class KeyWriter {
         for (int i = 0; i < keys.size(); i++) {
             PlannedKey key = keys.get(i);
             var wanted = new WantedKey(key.key(), key.value(), 0, key.liveRevision(), false);
-            KeyAction action = wanted.action(states.get(i));
+            KeyAction action =
+                    states.get(i).map(wanted::actionFor).orElseGet(wanted::actionIfAbsent);
             if (action == KeyAction.CONFLICT) {
                 changed++;
             } else if (action != KeyAction.UNCHANGED) {

@@ -59,12 +59,12 @@ public record PlannedKey(
 
     void writeTo(DataOutputStream out) throws IOException {
         out.writeUTF(action.name());
-        KeySpool.writeBytes(out, Optional.of(key));
-        KeySpool.writeBytes(out, value);
+        KeySpool.writeBytes(out, key);
+        KeySpool.writeBytes(out, value.orElse(null));
         out.writeInt(bytes);
         out.writeLong(liveRevision);
         out.writeInt(liveBytes);
-        KeySpool.writeBytes(out, liveValue);
+        KeySpool.writeBytes(out, liveValue.orElse(null));
     }
 
     static PlannedKey read(DataInputStream in) throws IOException {

@@ -26,32 +26,33 @@ public record WantedKey(
         return new WantedKey(key.key(), Optional.of(key.value()), key.lease(), 0, leftAlone);
     }
 
-    KeyAction action(Optional<KeyClient.Value> live) {
+    /// Returns the action if the cluster does not have the key.
+    KeyAction actionIfAbsent() {
         if (leftAlone) {
             return KeyAction.LEASED;
         }
-        if (isState(live)) {
+        if (value.isEmpty()) {
             return KeyAction.UNCHANGED;
         }
-        if (revisionOf(live) != replaceable) {
+        return replaceable == 0 ? KeyAction.CREATE : KeyAction.CONFLICT;
+    }
+
+    KeyAction actionFor(KeyClient.Value live) {
+        if (leftAlone) {
+            return KeyAction.LEASED;
+        }
+        // A key with the right value and another lease would disappear with that lease.
+        boolean sameLease = live.lease() == 0 || live.lease() == lease;
+        if (value.isPresent() && Arrays.equals(live.bytes(), value.get()) && sameLease) {
+            return KeyAction.UNCHANGED;
+        }
+        if (live.modRevision() != replaceable) {
             return KeyAction.CONFLICT;
         }
-        if (value.isEmpty()) {
-            return KeyAction.DELETE;
-        }
-        return live.isEmpty() ? KeyAction.CREATE : KeyAction.UPDATE;
+        return value.isEmpty() ? KeyAction.DELETE : KeyAction.UPDATE;
     }
 
-    /// A key with the right value and another lease would disappear with that lease.
-    private boolean isState(Optional<KeyClient.Value> live) {
-        if (live.isEmpty() || value.isEmpty()) {
-            return live.isEmpty() && value.isEmpty();
-        }
-        return Arrays.equals(live.get().bytes(), value.get())
-                && (live.get().lease() == 0 || live.get().lease() == lease);
-    }
-
-    static long revisionOf(Optional<KeyClient.Value> live) {
-        return live.map(KeyClient.Value::modRevision).orElse(0L);
+    int valueBytes() {
+        return value.map(bytes -> bytes.length).orElse(0);
     }
 }

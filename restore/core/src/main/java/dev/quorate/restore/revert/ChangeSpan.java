@@ -2,6 +2,7 @@ package dev.quorate.restore.revert;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
+import dev.quorate.Text;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.inspect.KeyEvent;
 
@@ -19,6 +20,16 @@ public record ChangeSpan(
                 new RevisionRange(change.lineage(), change.revision(), change.revision()),
                 earliest(change),
                 change.notAfter());
+    }
+
+    /// Returns the revisions and their times.
+    public String text() {
+        String end = Text.exactTime(notAfter);
+        return revisions.text()
+                + ", "
+                + notBefore
+                        .map(start -> "between %s and %s".formatted(Text.exactTime(start), end))
+                        .orElse("before " + end);
     }
 
     /// Of a very large revision, only the last changes have its exact time.

@@ -1,17 +1,22 @@
 package dev.quorate.restore.revert;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.KeyText;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.backup.inspect.ChangeSelection;
 import dev.quorate.backup.inspect.KeyEvent;
+import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.snapshot.rebuild.Rebuild;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.host.local.ScratchDirectory;
+import dev.quorate.restore.keys.BackupKey;
 import dev.quorate.restore.keys.KeyPlan;
 import dev.quorate.restore.keys.KeySpool;
 import dev.quorate.restore.keys.WantedKey;
 
 import org.jspecify.annotations.Nullable;
 
-import java.io.Closeable;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -26,7 +31,7 @@ import java.util.Optional;
 ///
 /// There may be millions, so only a hash and a few numbers of each key are in memory. Keys and
 /// values are in a scratch file, which also gets values that turn out not to be needed.
-public final class ChangedKeys implements Closeable {
+public final class ChangedKeys implements ChangeCollector {
     /// The heap that a key takes, with room for everything else.
     private static final int HEAP_PER_KEY = 160;
 
@@ -35,7 +40,12 @@ public final class ChangedKeys implements Closeable {
 
     private final Map<Key, Key> keys = new HashMap<>();
     private final MessageDigest digest = Sha256.newDigest();
+
+    /// Whether a key returns to the state before its last selected change, instead of its first.
     private final boolean lastChangeCounts;
+
+    private final ChangeSelection selection;
+    private final Remedy forObjects;
     private final KeySpool states;
     private boolean laterChangesUnknown;
 
@@ -82,11 +92,42 @@ public final class ChangedKeys implements Closeable {
         }
     }
 
-    /// @param lastChangeCounts whether a key returns to the state before its last selected change,
-    ///   instead of its first
-    public ChangedKeys(boolean lastChangeCounts, ScratchDirectory scratch) throws IOException {
-        this.lastChangeCounts = lastChangeCounts;
+    public ChangedKeys(
+            String cluster,
+            ChangeSelection selection,
+            RevertWindow window,
+            ScratchDirectory scratch)
+            throws IOException {
+        this.selection = selection;
+        // A revert writes a key twice only over another client's write, which must remain.
+        this.lastChangeCounts =
+                selection.deletionsOnly() || window instanceof RevertWindow.Operation;
+        this.forObjects =
+                Subcommand.KUBE_REVERT.on(cluster).withAll(window.arguments()).with("--dry-run");
         this.states = new KeySpool(scratch);
+    }
+
+    @Override
+    public KeyScope keys() {
+        return selection.keys();
+    }
+
+    @Override
+    public boolean selects(KeyEvent change) {
+        return selection.selects(change);
+    }
+
+    /// Writing the key of a Kubernetes object bypasses validation and admission.
+    private void requireNoKubernetesObject(byte[] key, byte[] value) {
+        if (BackupKey.isKubernetesObject(key, value)) {
+            throw ErrorCode.NOT_APPLICABLE.error(
+                    "cannot revert %s: it is a Kubernetes object, and writing its key bypasses the API server"
+                            .formatted(KeyText.of(key)),
+                    forObjects.or(
+                            Remedy.check(
+                                    "select other keys, or leave out the prefix of Kubernetes with"
+                                            + " --exclude")));
+        }
     }
 
     /// Returns the number of keys that fit in the heap.
@@ -94,18 +135,19 @@ public final class ChangedKeys implements Closeable {
         return Runtime.getRuntime().maxMemory() / HEAP_PER_KEY;
     }
 
-    /// Returns the number of keys in memory.
-    int size() {
+    @Override
+    public int size() {
         return keys.size();
     }
 
-    /// Adds a change to take back.
-    void addSelected(KeyEvent change) throws IOException {
+    @Override
+    public void addSelected(KeyEvent change) throws IOException {
+        requireNoKubernetesObject(change.key(), change.value());
         Key key = keys.computeIfAbsent(hash(change.key()), first -> first);
         boolean creation = change.kind() == KeyEvent.Kind.CREATED;
         if (key.revision == 0 || lastChangeCounts) {
             key.created = creation;
-            key.wanted = creation ? store(change.key(), Optional.empty(), 0) : key.present;
+            key.wanted = creation ? store(change.key(), null, 0) : key.present;
             key.needsSnapshot = key.wanted == BEFORE_WINDOW;
             key.changedLater = false;
         }
@@ -116,29 +158,34 @@ public final class ChangedKeys implements Closeable {
         key.deleted = change.kind() == KeyEvent.Kind.DELETED;
     }
 
-    /// Adds a change within the window that is not taken back. A later change may return to it.
-    void addOther(KeyEvent change) throws IOException {
+    /// A later selected change may return to its value.
+    @Override
+    public void addOther(KeyEvent change) throws IOException {
+        if (!selection.contains(change.key())) {
+            return;
+        }
         Key key = keys.computeIfAbsent(hash(change.key()), first -> first);
         key.changedLater = key.revision != 0;
         if (change.kind() != KeyEvent.Kind.DELETED) {
-            key.present = store(change.key(), Optional.of(change.value()), change.lease());
+            key.present = store(change.key(), change.value(), change.lease());
         }
     }
 
-    /// Adds a change after the window.
-    public void addLater(byte[] name) {
-        Key key = keys.get(hash(name));
+    @Override
+    public void addLater(KeyEvent change) {
+        Key key = selection.contains(change.key()) ? keys.get(hash(change.key())) : null;
         if (key != null) {
             key.changedLater = true;
         }
     }
 
-    /// Notes that some changes after the window are unknown.
+    @Override
     public void addLaterGap() {
         laterChangesUnknown = true;
     }
 
-    /// Returns whether [#addLater] matters. For a key that exists, etcd tells its last change.
+    /// For a key that exists, etcd tells its last change.
+    @Override
     public boolean needsLaterChanges() {
         return keys.keySet().stream().anyMatch(key -> key.deleted && !key.created);
     }
@@ -148,16 +195,13 @@ public final class ChangedKeys implements Closeable {
         return laterChangesUnknown || Objects.requireNonNull(keys.get(hash(name))).changedLater;
     }
 
-    /// Returns whether some key returns to a value from before the window.
+    @Override
     public boolean needsValuesBefore() {
         return keys.keySet().stream().anyMatch(key -> key.needsSnapshot);
     }
 
-    /// Reads the values from before the window, in one pass.
-    ///
-    /// @return false if a key that the window has overwritten or deleted did not exist
-    public boolean addValuesBefore(Rebuild before, ChangeSelection selection)
-            throws IOException, InterruptedException {
+    @Override
+    public boolean addValuesBefore(Rebuild before) throws IOException, InterruptedException {
         before.forEachEntry(
                 0,
                 entry -> {
@@ -170,7 +214,7 @@ public final class ChangedKeys implements Closeable {
                         key.wanted =
                                 entry.tombstone()
                                         ? BEFORE_WINDOW
-                                        : store(name, Optional.of(entry.value()), entry.lease());
+                                        : store(name, entry.value(), entry.lease());
                     }
                 });
         return keys.keySet().stream()
@@ -205,6 +249,7 @@ public final class ChangedKeys implements Closeable {
             long lease = in.readLong();
             Key key = Objects.requireNonNull(keys.get(hash(name)));
             if (key.wanted == number) {
+                value.ifPresent(bytes -> requireNoKubernetesObject(name, bytes));
                 visitor.visit(
                         new WantedKey(
                                 name,
@@ -226,9 +271,9 @@ public final class ChangedKeys implements Closeable {
         return key.revision;
     }
 
-    private int store(byte[] name, Optional<byte[]> value, long lease) throws IOException {
+    private int store(byte[] name, byte @Nullable [] value, long lease) throws IOException {
         DataOutputStream out = states.append();
-        KeySpool.writeBytes(out, Optional.of(name));
+        KeySpool.writeBytes(out, name);
         KeySpool.writeBytes(out, value);
         out.writeLong(lease);
         return states.size() - 1;

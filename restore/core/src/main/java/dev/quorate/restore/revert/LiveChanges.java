@@ -1,5 +1,7 @@
 package dev.quorate.restore.revert;
 
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.snapshot.mvcc.KeyValue;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
@@ -11,12 +13,12 @@ import java.time.Duration;
 import java.util.List;
 
 /// Reads the changes that a running cluster has made since its backups end.
-public record LiveChanges(WatchClient client, List<Endpoint> endpoints) {
+public record LiveChanges(WatchClient client, List<Endpoint> endpoints, LineageId lineage) {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
 
     /// Receives the changes in order. One may arrive twice.
     public interface Visitor {
-        void change(byte[] key, long revision, boolean deletion);
+        void change(KeyEvent change) throws IOException;
     }
 
     /// Visits the changes after one revision up to another, and returns false if etcd has compacted
@@ -41,7 +43,7 @@ public record LiveChanges(WatchClient client, List<Endpoint> endpoints) {
         throw failure;
     }
 
-    private static final class Position {
+    private final class Position {
         private final long last;
         private final Visitor visitor;
         private long reached;
@@ -83,9 +85,11 @@ public record LiveChanges(WatchClient client, List<Endpoint> endpoints) {
             for (WatchStream.Change change : changed.changes()) {
                 if (change.revision() <= last) {
                     visitor.change(
-                            KeyValue.decode(change.keyValue()).key(),
-                            change.revision(),
-                            change.deletion());
+                            KeyEvent.untimed(
+                                    lineage,
+                                    change.revision(),
+                                    change.deletion(),
+                                    KeyValue.decode(change.keyValue())));
                 }
             }
             long newest = changed.changes().getLast().revision();

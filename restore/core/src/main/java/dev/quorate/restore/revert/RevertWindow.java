@@ -1,12 +1,32 @@
 package dev.quorate.restore.revert;
 
+import dev.quorate.Text;
 import dev.quorate.backup.format.LineageId;
 
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /// The part of the history that a revert takes back, as the operator has named it.
 public sealed interface RevertWindow {
+    /// Returns the equivalent command-line options.
+    default List<String> arguments() {
+        return switch (this) {
+            case Times times ->
+                    List.of(
+                            "--since",
+                            Text.exactTime(times.since()),
+                            "--until",
+                            Text.exactTime(times.until()));
+            case Revisions(Optional<LineageId> lineage, long first, long last) ->
+                    List.of(
+                            "--revisions",
+                            lineage.map(named -> named + "@").orElse("")
+                                    + (first == last ? first : first + "-" + last));
+            case Operation(String id) -> List.of("--operation", id);
+        };
+    }
+
     /// The changes between two times, both included.
     ///
     /// @param untilNow whether the window ends with the cluster's present revision. The archive may

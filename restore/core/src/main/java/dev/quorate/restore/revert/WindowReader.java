@@ -1,7 +1,6 @@
 package dev.quorate.restore.revert;
 
 import dev.quorate.backup.format.RevisionRange;
-import dev.quorate.backup.inspect.ChangeSelection;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.HistoryVisitor;
 import dev.quorate.backup.inspect.KeyEvent;
@@ -18,15 +17,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// Reads the changes in and after a window into [ChangedKeys], and refuses a window whose selected
-/// changes are not known exactly.
+/// Reads the changes in and after a window into a [ChangeCollector], and refuses a window whose
+/// selected changes are not known exactly.
 public final class WindowReader {
     private final KeyHistory history;
     private final RunningHistory running;
     private final WindowBounds bounds;
     private final RevertAdvice advice;
-    private final ChangeSelection selection;
-    private final ChangedKeys keys;
+
+    private final ChangeCollector keys;
+    private final long keysMax;
     private final List<TimelinePart.Missing> gaps = new ArrayList<>();
     private final Extent certain = new Extent();
     private final Extent possible = new Extent();
@@ -52,24 +52,25 @@ public final class WindowReader {
         }
     }
 
+    /// @param keysMax the size of the collector that fits in memory
     public WindowReader(
             KeyHistory history,
             RunningHistory running,
             WindowBounds bounds,
             RevertAdvice advice,
-            ChangedKeys keys) {
+            ChangeCollector keys,
+            long keysMax) {
+        this.keysMax = keysMax;
         this.history = history;
         this.running = running;
         this.bounds = bounds;
         this.advice = advice;
-        this.selection = advice.selection();
+
         this.keys = keys;
     }
 
     /// Reads the part of the window that is in the backups.
-    ///
-    /// @param keysMax the number of keys that fit in memory
-    public void readWindow(long keysMax) throws IOException, InterruptedException {
+    public void readWindow() throws IOException, InterruptedException {
         RevisionRange window = bounds.possible();
         var stored =
                 new RevisionRange(
@@ -77,13 +78,10 @@ public final class WindowReader {
                         window.first(),
                         Math.min(window.last(), running.current().last()));
         read(
-                HistoryQuery.of(selection.keys()).withValues(),
                 stored,
                 change -> {
                     add(change);
-                    if (keys.size() > keysMax) {
-                        throw advice.tooManyKeys(keysMax);
-                    }
+                    requireRoom();
                 },
                 gap -> {
                     gaps.add(gap);
@@ -91,16 +89,18 @@ public final class WindowReader {
                 });
     }
 
-    private void add(KeyEvent change) throws IOException {
-        if (!selection.contains(change.key())) {
-            return;
+    private void requireRoom() {
+        if (keys.size() > keysMax) {
+            throw advice.tooManyKeys(keysMax);
         }
-        boolean selected = count(change.revision(), change.kind() == KeyEvent.Kind.DELETED);
+    }
+
+    private void add(KeyEvent change) throws IOException {
+        boolean selected = count(change);
         if (!bounds.certain().contains(change.revision())) {
             return;
         }
         if (selected) {
-            advice.requireNoKubernetesObject(change.key(), change.value());
             keys.addSelected(change);
             span = span == null ? ChangeSpan.of(change) : span.upTo(change);
         } else {
@@ -108,11 +108,12 @@ public final class WindowReader {
         }
     }
 
-    /// Notes a change to a selected key, and returns whether the change is selected.
-    private boolean count(long revision, boolean deletion) {
-        if ((selection.deletionsOnly() && !deletion)
-                || !bounds.possible().contains(revision)
-                || !bounds.included().test(revision)) {
+    /// Notes a change that may be within the window, and returns whether it is selected.
+    private boolean count(KeyEvent change) {
+        long revision = change.revision();
+        if (!bounds.possible().contains(revision)
+                || !bounds.included().test(revision)
+                || !keys.selects(change)) {
             return false;
         }
         possible.add(revision);
@@ -124,11 +125,14 @@ public final class WindowReader {
     }
 
     /// Adds a change that only the running cluster has.
-    public void addLive(byte[] key, long revision, boolean deletion) {
-        if (selection.contains(key)) {
-            count(revision, deletion);
-            keys.addLater(key);
-        }
+    public void addLive(KeyEvent change) throws IOException {
+        count(change);
+        addLater(change);
+    }
+
+    private void addLater(KeyEvent change) throws IOException {
+        keys.addLater(change);
+        requireRoom();
     }
 
     /// Returns the selected changes; empty if there are none.
@@ -137,7 +141,8 @@ public final class WindowReader {
     ///   some
     public Optional<ChangeSpan> requireExact() {
         if (!gaps.isEmpty()) {
-            throw advice.gap(gaps.getFirst(), bounds.possible(), afterGap.range());
+            throw advice.gap(
+                    gaps.getFirst(), bounds.possible(), afterGap.range().stream().toList());
         }
         if (possible.range().isEmpty()) {
             return Optional.empty();
@@ -145,7 +150,8 @@ public final class WindowReader {
         RevisionRange widest = possible.range().orElseThrow();
         long stored = running.current().last();
         if (!certain.range().equals(possible.range())) {
-            throw advice.ambiguous(certain.range(), widest, widest.last() > stored);
+            throw advice.ambiguous(
+                    certain.range().stream().toList(), widest, widest.last() > stored);
         }
         if (widest.last() > stored) {
             throw advice.notBackedUp(
@@ -160,11 +166,7 @@ public final class WindowReader {
     public List<RevisionRange> readLater() throws IOException, InterruptedException {
         var unknown = new ArrayList<RevisionRange>();
         for (RevisionRange part : running.after(bounds.certain().last())) {
-            read(
-                    HistoryQuery.of(selection.keys()),
-                    part,
-                    change -> keys.addLater(change.key()),
-                    gap -> unknown.add(gap.revisions()));
+            read(part, this::addLater, gap -> unknown.add(gap.revisions()));
         }
         if (!unknown.isEmpty()) {
             keys.addLaterGap();
@@ -172,28 +174,23 @@ public final class WindowReader {
         return unknown;
     }
 
-    private interface Changes {
-        void accept(KeyEvent change) throws IOException;
-    }
-
     private void read(
-            HistoryQuery query,
             RevisionRange range,
-            Changes changes,
+            LiveChanges.Visitor changes,
             Consumer<TimelinePart.Missing> missing)
             throws IOException, InterruptedException {
         if (range.count() <= 0) {
             return;
         }
         history.read(
-                query.revisions(range),
+                HistoryQuery.of(keys.keys()).withValues().revisions(range),
                 new HistoryVisitor() {
                     @Override
                     public void startLineage(Timeline.LineageHistory lineage) {}
 
                     @Override
                     public void change(KeyEvent change) throws IOException {
-                        changes.accept(change);
+                        changes.change(change);
                     }
 
                     @Override

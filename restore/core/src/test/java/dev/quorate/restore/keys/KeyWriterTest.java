@@ -69,7 +69,8 @@ class KeyWriterTest {
             }
             if (writes.stream()
                     .anyMatch(write ->
-                            WantedKey.revisionOf(find(write.key())) != write.modRevision())) {
+                            find(write.key()).map(KeyClient.Value::modRevision).orElse(0L)
+                                    != write.modRevision())) {
                 return OptionalLong.empty();
             }
             revision++;

@@ -1,12 +1,15 @@
 package dev.quorate.app.kube;
 
 import dev.quorate.backup.kubernetes.DecodedObject;
+import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.restore.kubernetes.ObjectRules;
+import dev.quorate.restore.kubernetes.fields.FieldDifference;
 
 import org.jspecify.annotations.Nullable;
 
 import tools.jackson.core.JsonPointer;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 import java.util.ArrayList;
@@ -59,6 +62,35 @@ public record ObjectPresenter(boolean showSecrets, boolean allFields) {
         var comparison = new Comparison(masked(from), masked(to), new ArrayList<>());
         comparison.add("", JsonPointer.empty(), from, to);
         return comparison.changes();
+    }
+
+    /// Returns the differences of one object as they are shown.
+    public List<FieldChange> shown(ResourceKey key, List<FieldDifference> differences) {
+        boolean secret = !showSecrets && key.group().isEmpty() && key.resource().equals("secrets");
+        var changes = new ArrayList<FieldChange>();
+        for (FieldDifference field : differences) {
+            // The annotation repeats the other changes.
+            if (allFields || !field.isLastApplied() || differences.size() == 1) {
+                boolean masked =
+                        secret
+                                && field.text()
+                                        .matches(
+                                                "(?s)(data|stringData|metadata\\.annotations)\\b.*");
+                changes.add(
+                        new FieldChange(
+                                field.text(),
+                                shown(field.before(), masked),
+                                shown(field.after(), masked)));
+            }
+        }
+        return changes;
+    }
+
+    private static @Nullable JsonNode shown(JsonNode value, boolean masked) {
+        if (value.isMissingNode()) {
+            return null;
+        }
+        return masked ? JsonNodeFactory.instance.stringNode(MASK) : value;
     }
 
     /// Returns whether values of the object are hidden.

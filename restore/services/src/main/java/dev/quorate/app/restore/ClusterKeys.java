@@ -36,7 +36,7 @@ public final class ClusterKeys implements LiveKeys, AutoCloseable {
         try {
             this.client = cluster.etcd().newKeyClient(cluster.endpoints(), REQUEST_TIMEOUT);
         } catch (EtcdException failed) {
-            throw explained(failed);
+            throw explained(spec, failed, resume);
         }
     }
 
@@ -64,15 +64,17 @@ public final class ClusterKeys implements LiveKeys, AutoCloseable {
         if (failed.kind() == EtcdException.Kind.TOO_LARGE && keys > 1) {
             return new TooLargeException(failed);
         }
-        return explained(failed);
+        OperatorException error = explained(spec, failed, resume);
+        return writing
+                ? error.withUnchanged(
+                        "Keys that were already written remain. Nothing else was changed.")
+                : error;
     }
 
-    /// Returns the error for a failed call to this cluster.
-    public OperatorException explained(EtcdException failed) {
-        String unchanged =
-                writing
-                        ? "Keys that were already written remain. Nothing else was changed."
-                        : "Nothing was changed.";
+    /// Returns the error for a failed call to a cluster that has not been changed.
+    public static OperatorException explained(
+            ClusterSpec spec, EtcdException failed, Remedy resume) {
+        String unchanged = "Nothing was changed.";
         if (failed.kind() == EtcdException.Kind.DENIED) {
             return AccessDenied.of(spec, String.valueOf(failed.getMessage()), unchanged);
         }

@@ -4,13 +4,10 @@ import dev.quorate.Remedy;
 import dev.quorate.ShellText;
 import dev.quorate.Subcommand;
 import dev.quorate.app.UnlockedOperation;
-import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.restore.keys.KeyPlan;
 import dev.quorate.restore.keys.KeyWriter;
 import dev.quorate.restore.keys.OnConflict;
-import dev.quorate.restore.revert.ChangeSpan;
 import dev.quorate.restore.revert.ChangedKeys;
 import dev.quorate.restore.revert.RevertAdvice;
 import dev.quorate.restore.revert.RevertWindow;
@@ -28,24 +25,17 @@ import java.util.Optional;
 public final class RevertPlan implements AutoCloseable {
     private final RevertRequest request;
     private final RevertAdvice advice;
-    private final Evidence evidence;
+    private final WindowPipeline.Evidence evidence;
+    private final ChangedKeys changed;
     private final KeyPlan keys;
     private volatile @Nullable RecordedWrites writes;
 
-    /// What the plan knows about the history.
-    ///
-    /// @param window the selected changes; empty if there are none
-    /// @param lineage that of the running cluster
-    /// @param seenUpTo the last revision whose changes `changed` has
-    record Evidence(
-            Optional<ChangeSpan> window,
+    RevertPlan(
+            RevertRequest request,
+            WindowPipeline.Evidence evidence,
             ChangedKeys changed,
-            List<RevisionRange> unknownLater,
-            LineageId lineage,
-            long seenUpTo,
-            RevertAdvice advice) {}
-
-    RevertPlan(RevertRequest request, Evidence evidence, KeyPlan keys) {
+            KeyPlan keys) {
+        this.changed = changed;
         this.request = request;
         this.advice = evidence.advice();
         this.evidence = evidence;
@@ -73,8 +63,12 @@ public final class RevertPlan implements AutoCloseable {
         return keys.summary().deletions(policy());
     }
 
-    Evidence evidence() {
+    WindowPipeline.Evidence evidence() {
         return evidence;
+    }
+
+    ChangedKeys changed() {
+        return changed;
     }
 
     /// Returns the command that lists the changes to the selected keys.
@@ -102,9 +96,7 @@ public final class RevertPlan implements AutoCloseable {
 
     /// Returns the command that repeats or continues this revert.
     public Remedy command() {
-        return policy() == OnConflict.FAIL
-                ? commandWithoutPolicy()
-                : commandWithoutPolicy().with("--on-conflict", policy().text());
+        return policy().addTo(commandWithoutPolicy());
     }
 
     /// Returns the entry for the cluster's history. Runs with another policy continue each other.
@@ -200,7 +192,7 @@ public final class RevertPlan implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try (keys) {
-            evidence.changed().close();
+            changed.close();
         }
     }
 }

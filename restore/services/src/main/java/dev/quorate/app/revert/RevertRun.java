@@ -5,6 +5,8 @@ import dev.quorate.Text;
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.UnlockedOperation;
+import dev.quorate.app.restore.ClusterKeys;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.JournalEntry;
 import dev.quorate.restore.keys.KeyWriter;
@@ -18,7 +20,11 @@ import java.util.Optional;
 
 /// Applies one [RevertPlan], and records who did so and at which revisions.
 record RevertRun(
-        RunningCluster cluster, RevertPlan plan, InstantSource clock, ProgressListener progress) {
+        RunningCluster cluster,
+        ClusterKeys keys,
+        RevertPlan plan,
+        InstantSource clock,
+        ProgressListener progress) {
     /// @param operation the ID in the cluster's history
     private record Written(String operation, KeyWriter.Outcome outcome) {}
 
@@ -71,29 +77,33 @@ record RevertRun(
 
     /// The operator may have taken long to confirm the plan.
     private void readChangesSincePlan() throws IOException, InterruptedException {
-        ChangedKeys changed = plan.evidence().changed();
-        if (changed.needsLaterChanges()
-                && !cluster.readChanges(
-                        plan.evidence().seenUpTo(),
-                        cluster.revision().revision(),
-                        (key, _, _) -> changed.addLater(key))) {
+        ChangedKeys changed = plan.changed();
+        if (!changed.needsLaterChanges()) {
+            return;
+        }
+        var since =
+                new RevisionRange(
+                        plan.evidence().lineage(),
+                        plan.evidence().seenUpTo() + 1,
+                        cluster.revision().revision());
+        if (!cluster.readChanges(since, changed::addLater)) {
             changed.addLaterGap();
         }
     }
 
     private Written write(Journal.Writer journal, boolean allOrNothing)
             throws IOException, InterruptedException {
-        RevertPlan.Evidence evidence = plan.evidence();
+        WindowPipeline.Evidence evidence = plan.evidence();
         journal.unplanned(
                 JournalEntry.Type.INTENT,
                 "write " + Text.count(plan.writes(), "key"),
                 "reverts " + evidence.window().orElseThrow().revisions().text(true),
                 clock.instant());
-        var recorded = new RecordedWrites(cluster.keys(), journal, evidence.lineage(), clock);
+        var recorded = new RecordedWrites(keys, journal, evidence.lineage(), clock);
         plan.startedWriting(recorded);
         KeyWriter writer =
                 new KeyWriter(recorded, plan.policy())
-                        .leavingOut(evidence.changed()::mayHaveChangedLater);
+                        .leavingOut(plan.changed()::mayHaveChangedLater);
         if (allOrNothing) {
             writer = writer.stoppingAtFirstChange();
         }

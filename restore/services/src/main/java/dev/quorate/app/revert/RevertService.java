@@ -1,17 +1,18 @@
 package dev.quorate.app.revert;
 
-import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
-import dev.quorate.Subcommand;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.TrustedHistory;
+import dev.quorate.app.restore.ClusterKeys;
 import dev.quorate.backup.inspect.ChangeSelection;
+import dev.quorate.restore.keys.KeyPlan;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.revert.ChangeSpan;
 import dev.quorate.restore.revert.ChangedKeys;
+import dev.quorate.restore.revert.RevertCommands;
 import dev.quorate.restore.revert.RevertWindow;
 import dev.quorate.restore.revert.WindowBounds;
 import dev.quorate.restore.revert.WindowReader;
@@ -50,13 +51,21 @@ public final class RevertService {
     public Survey survey(ChangeSelection selection, RevertWindow window, ProgressListener progress)
             throws IOException, InterruptedException {
         try (var transfer = progress.transfer();
-                var changed = new ChangedKeys(selection.deletionsOnly(), history.scratch())) {
-            var resolver = new WindowResolver(history, selection, window, progress, transfer);
+                var changed =
+                        new ChangedKeys(history.name(), selection, window, history.scratch())) {
+            var resolver =
+                    new WindowResolver(
+                            history,
+                            RevertCommands.of(history.name(), selection),
+                            window,
+                            progress,
+                            transfer);
             long end = resolver.running().current().last();
             // The backups stand in for the cluster, so a window that ends later ends with them.
             WindowBounds bounds = resolver.resolve(window, end, Instant.MIN);
-            WindowReader reader = resolver.reader(bounds, changed);
-            reader.readWindow(ChangedKeys.keysMax() / SURVEY_HEAP_DIVISOR);
+            WindowReader reader =
+                    resolver.reader(bounds, changed, ChangedKeys.keysMax() / SURVEY_HEAP_DIVISOR);
+            reader.readWindow();
             Optional<ChangeSpan> span = reader.requireExact();
             Remedy command =
                     span.map(found -> resolver.advice().revert(found.revisions()))
@@ -65,44 +74,41 @@ public final class RevertService {
         }
     }
 
-    /// Returns the error for a revision to go back to, with the command that takes back all later
-    /// changes.
-    public OperatorException refuseTarget(ChangeSelection selection, RestoreTarget.Revision target)
+    /// Returns the error for a revision to go back to.
+    public OperatorException refuseTarget(RevertCommands commands, RestoreTarget.Revision target)
             throws IOException, InterruptedException {
-
-        long now;
-        try (var cluster = RunningCluster.open(clusters, history, Remedy.repeat())) {
-            now = cluster.revision().revision();
+        try (var cluster = RunningCluster.open(clusters, history)) {
+            return commands.refuseTarget(target, cluster.revision().revision());
         }
-        Remedy remedy =
-                Subcommand.BACKUP_LOG
-                        .on(history.name())
-                        .withAll(selection.keys().option())
-                        .comment("shows the revisions of the changes");
-        if (now > target.revision()) {
-            String lineage = target.lineage().map(named -> named + "@").orElse("");
-            remedy =
-                    Subcommand.REVERT
-                            .on(history.name())
-                            .withAll(selection.arguments())
-                            .with("--revisions", lineage + (target.revision() + 1) + "-" + now)
-                            .comment("takes back all changes since then");
-        }
-        return ErrorCode.USAGE.error(
-                "revert has no --to-revision: it takes back a range of revisions", remedy);
     }
 
     /// Decides the action for each key, and changes nothing. The caller closes the plan.
     public RevertPlan plan(RevertRequest request, ProgressListener progress)
             throws IOException, InterruptedException {
-        // A revert writes a key twice only over another client's write, which must remain.
-        boolean lastChangeCounts =
-                request.selection().deletionsOnly()
-                        || request.window() instanceof RevertWindow.Operation;
-        var changed = new ChangedKeys(lastChangeCounts, history.scratch());
-        try (var cluster = RunningCluster.open(clusters, history, Remedy.repeat());
-                var _ = history.repository().reader().reuse().open()) {
-            return new RevertPlanner(history, cluster, request, changed, progress).plan();
+        ChangeSelection selection = request.selection();
+        var changed =
+                new ChangedKeys(history.name(), selection, request.window(), history.scratch());
+        try (var cluster = RunningCluster.open(clusters, history);
+                var live = new ClusterKeys(cluster.cluster(), Remedy.repeat())) {
+            WindowPipeline.Evidence evidence =
+                    new WindowPipeline(
+                                    history,
+                                    cluster,
+                                    RevertCommands.of(history.name(), selection),
+                                    request.window(),
+                                    changed,
+                                    progress)
+                            .read();
+            try (var _ = progress.task("Comparing the keys with the cluster")) {
+                KeyPlan keys =
+                        KeyPlan.compare(
+                                changed::forEach,
+                                selection.keys(),
+                                live,
+                                request.values(),
+                                history.scratch());
+                return new RevertPlan(request, evidence, changed, keys);
+            }
         } catch (Throwable failed) {
             changed.close();
             throw failed;
@@ -116,8 +122,9 @@ public final class RevertService {
         if (plan.evidence().window().isEmpty()) {
             return plan.unapplied(false);
         }
-        try (var cluster = RunningCluster.open(clusters, history, plan.command())) {
-            return new RevertRun(cluster, plan, history.clock(), progress).apply(caller);
+        try (var cluster = RunningCluster.open(clusters, history);
+                var live = new ClusterKeys(cluster.cluster(), plan.command())) {
+            return new RevertRun(cluster, live, plan, history.clock(), progress).apply(caller);
         }
     }
 }

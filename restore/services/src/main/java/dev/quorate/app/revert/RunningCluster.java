@@ -7,6 +7,7 @@ import dev.quorate.app.Clusters;
 import dev.quorate.app.backup.BackedUpCluster;
 import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.app.restore.ClusterKeys;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.history.LiveRevision;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.EtcdException;
@@ -18,18 +19,16 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/// The cluster that a revert reads and writes. Closing ends its connections.
-record RunningCluster(Cluster cluster, ClusterKeys keys, BackedUpCluster backedUp)
-        implements AutoCloseable {
+/// The cluster whose changes a revert takes back. Closing ends its connections.
+record RunningCluster(Cluster cluster, BackedUpCluster backedUp) implements AutoCloseable {
     /// etcd sends about 10,000 old revisions per second. Beyond this, a backup is faster.
     private static final long REVISIONS_MAX = 200_000;
 
-    /// @param resume the command that continues after a failure
-    static RunningCluster open(Clusters clusters, TrustedHistory history, Remedy resume)
-            throws IOException, InterruptedException {
+    static RunningCluster open(Clusters clusters, TrustedHistory history) throws IOException {
         Cluster cluster = clusters.registry().open(history.name());
         try {
-            return new RunningCluster(cluster, new ClusterKeys(cluster, resume), history.cluster());
+            Clusters.requireNotDestroyed(cluster);
+            return new RunningCluster(cluster, history.cluster());
         } catch (Throwable failed) {
             cluster.close();
             throw failed;
@@ -47,20 +46,21 @@ record RunningCluster(Cluster cluster, ClusterKeys keys, BackedUpCluster backedU
         return revision.get();
     }
 
-    /// Visits the changes after one revision up to another. Returns false if they are compacted, or
-    /// too many.
-    boolean readChanges(long after, long last, LiveChanges.Visitor visitor)
+    /// Visits the changes of the latest revisions. Returns false if they are compacted, or too
+    /// many.
+    boolean readChanges(RevisionRange range, LiveChanges.Visitor visitor)
             throws IOException, InterruptedException {
-        if (after >= last) {
+        if (range.count() <= 0) {
             return true;
         }
-        if (last - after > REVISIONS_MAX) {
+        if (range.count() > REVISIONS_MAX) {
             return false;
         }
         try (WatchClient client = cluster.etcd().newWatchClient()) {
-            return new LiveChanges(client, cluster.endpoints()).read(after, last, visitor);
+            return new LiveChanges(client, cluster.endpoints(), range.lineage())
+                    .read(range.first() - 1, range.last(), visitor);
         } catch (EtcdException failed) {
-            throw keys.explained(failed);
+            throw ClusterKeys.explained(cluster.spec(), failed, Remedy.repeat());
         }
     }
 
@@ -71,8 +71,6 @@ record RunningCluster(Cluster cluster, ClusterKeys keys, BackedUpCluster backedU
 
     @Override
     public void close() {
-        try (cluster) {
-            keys.close();
-        }
+        cluster.close();
     }
 }

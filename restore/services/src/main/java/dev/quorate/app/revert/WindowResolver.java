@@ -9,14 +9,14 @@ import dev.quorate.app.restore.TargetResolver;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.history.RecordedState;
-import dev.quorate.backup.inspect.ChangeSelection;
 import dev.quorate.backup.inspect.KeyHistory;
 import dev.quorate.restore.plan.NearestPoint;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestorePointResolver.RevisionsAt;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.revert.ChangedKeys;
+import dev.quorate.restore.revert.ChangeCollector;
 import dev.quorate.restore.revert.RevertAdvice;
+import dev.quorate.restore.revert.RevertCommands;
 import dev.quorate.restore.revert.RevertWindow;
 import dev.quorate.restore.revert.RunningHistory;
 import dev.quorate.restore.revert.WindowBounds;
@@ -38,7 +38,7 @@ final class WindowResolver {
 
     WindowResolver(
             TrustedHistory history,
-            ChangeSelection selection,
+            RevertCommands commands,
             RevertWindow named,
             ProgressListener progress,
             TransferListener transfer)
@@ -46,7 +46,7 @@ final class WindowResolver {
         this.targets = TargetResolver.forKeys(history, new RestoreTarget.Newest(), progress);
         RestorableCatalog catalog = targets.catalog();
         List<LineageId> lineages = catalog.lineages();
-        this.advice = new RevertAdvice(history.name(), selection, named, lineages.size() > 1);
+        this.advice = new RevertAdvice(commands, named, lineages.size() > 1);
         if (lineages.isEmpty()) {
             throw advice.notBackedUp(
                     "cluster %s has no usable backup".formatted(history.name()), Remedy.repeat());
@@ -138,7 +138,7 @@ final class WindowResolver {
                         : usable);
     }
 
-    WindowReader reader(WindowBounds bounds, ChangedKeys changed) {
-        return new WindowReader(keys, running, bounds, advice, changed);
+    WindowReader reader(WindowBounds bounds, ChangeCollector changes, long sizeMax) {
+        return new WindowReader(keys, running, bounds, advice, changes, sizeMax);
     }
 }

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
@@ -49,19 +50,19 @@ record WrittenRevisions(LineageId lineage, NavigableSet<Long> revisions) {
     static Optional<WrittenRevisions> of(List<Journal.Operation> all, String id) {
         var revisions = new TreeSet<Long>();
 
-        String lineage = null;
+        LineageId lineage = null;
         for (Journal.Operation run : runs(all, id)) {
             for (JournalEntry entry : run.entries()) {
                 String recorded = entry.evidence().get(REVISIONS);
                 if (recorded != null) {
-                    lineage = entry.evidence().get(LINEAGE);
+                    lineage = new LineageId(Objects.requireNonNull(entry.evidence().get(LINEAGE)));
                     addAll(recorded, revisions);
                 }
             }
         }
         return lineage == null
                 ? Optional.empty()
-                : Optional.of(new WrittenRevisions(new LineageId(lineage), revisions));
+                : Optional.of(new WrittenRevisions(lineage, revisions));
     }
 
     /// Returns the run with an ID, and the unfinished runs of the same revert just before it.

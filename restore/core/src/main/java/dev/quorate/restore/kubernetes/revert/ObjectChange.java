@@ -24,26 +24,26 @@ public record ObjectChange(
         Optional<ObjectNode> after,
         List<FieldDifference> differences,
         ChangeAuthor author) {
+    public static ObjectChange creation(ResourceKey key, ObjectNode created) {
+        return new ObjectChange(
+                key, Optional.empty(), Optional.of(created), List.of(), creator(key, created));
+    }
+
+    public static ObjectChange deletion(ResourceKey key, ObjectNode deleted) {
+        return new ObjectChange(
+                key, Optional.of(deleted), Optional.empty(), List.of(), ChangeAuthor.UNKNOWN);
+    }
+
     /// @param diff learns the keys of lists from both versions
-    public static ObjectChange between(
-            ResourceKey key,
-            Optional<ObjectNode> before,
-            Optional<ObjectNode> after,
-            ObjectDiff diff) {
-        before.ifPresent(diff::withKeysOf);
-        after.ifPresent(diff::withKeysOf);
-        if (after.isEmpty()) {
-            return new ObjectChange(key, before, after, List.of(), ChangeAuthor.UNKNOWN);
-        }
-        if (before.isEmpty()) {
-            return new ObjectChange(key, before, after, List.of(), creator(key, after.get()));
-        }
+    public static ObjectChange update(
+            ResourceKey key, ObjectNode before, ObjectNode after, ObjectDiff diff) {
         List<FieldDifference> differences =
-                diff.between(ObjectDiff.content(before.get()), ObjectDiff.content(after.get()));
+                diff.withKeysOf(before)
+                        .withKeysOf(after)
+                        .between(ObjectDiff.content(before), ObjectDiff.content(after));
         ChangeAuthor author =
-                ChangeAuthor.ofUpdate(
-                        FieldOwners.of(before.get()), FieldOwners.of(after.get()), differences);
-        return new ObjectChange(key, before, after, differences, author);
+                ChangeAuthor.ofUpdate(FieldOwners.of(before), FieldOwners.of(after), differences);
+        return new ObjectChange(key, Optional.of(before), Optional.of(after), differences, author);
     }
 
     /// The controller manager creates the account `default` without a field, so nothing names it.

@@ -38,7 +38,12 @@ record ObjectPlanner(ObjectVersions versions, KubeClient api, OnConflict policy)
                     break;
                 }
             }
-            replay.add(version.revision(), read(log, version), version.inWindow());
+            Optional<ObjectNode> stored = read(log, version);
+            if (stored.isPresent()) {
+                replay.add(version.revision(), stored.get(), version.inWindow());
+            } else {
+                replay.addRemoval(version.revision(), version.inWindow());
+            }
         }
         replay.releaseDeletion();
         return Optional.of(replay);
@@ -94,7 +99,7 @@ record ObjectPlanner(ObjectVersions versions, KubeClient api, OnConflict policy)
 
         Optional<ObjectNode> live =
                 absent ? Optional.empty() : Optional.of((ObjectNode) response.body());
-        replay.addLive(live);
+        live.ifPresentOrElse(replay::addLive, replay::addMissing);
         step.uid = response.body().at("/metadata/uid").asString("");
         step.resourceVersion = response.body().at("/metadata/resourceVersion").asString("");
         step.decision = replay.decide(policy == OnConflict.OVERWRITE);

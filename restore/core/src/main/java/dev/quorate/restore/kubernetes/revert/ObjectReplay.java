@@ -52,28 +52,51 @@ public final class ObjectReplay {
         this.terminating = initial.filter(ObjectRules::isTerminating).isPresent();
         this.present = terminating ? Optional.empty() : initial;
         this.lastPresent = present;
+        initial.ifPresent(diff::withKeysOf);
     }
 
     /// Adds the next version.
-    ///
-    /// @param stored empty if the key was removed
-    public void add(long at, Optional<ObjectNode> stored, boolean inWindow) {
+    public void add(long at, ObjectNode stored, boolean inWindow) {
+        if (ObjectRules.isTerminating(stored)) {
+            addAbsence(at, true, inWindow);
+            return;
+        }
+        diff.withKeysOf(stored);
+        ObjectChange change =
+                present.isPresent()
+                        ? ObjectChange.update(key, present.get(), stored, diff)
+                        : ObjectChange.creation(key, stored);
+        advance(at, false, inWindow);
+        add(change, inWindow);
+    }
+
+    /// Adds the removal of the object's key.
+    public void addRemoval(long at, boolean inWindow) {
+        addAbsence(at, false, inWindow);
+    }
+
+    private void addAbsence(long at, boolean stillTerminating, boolean inWindow) {
+        advance(at, stillTerminating, inWindow);
+        if (present.isPresent()) {
+            add(ObjectChange.deletion(key, present.get()), inWindow);
+        } else {
+            continueDeletion(inWindow);
+        }
+    }
+
+    private void advance(long at, boolean nowTerminating, boolean inWindow) {
         revision = at;
+        terminating = nowTerminating;
         if (!inWindow) {
             releaseDeletion();
         }
-        terminating = stored.filter(ObjectRules::isTerminating).isPresent();
-        Optional<ObjectNode> next = terminating ? Optional.empty() : stored;
-        if (present.isEmpty() && next.isEmpty()) {
-            continueDeletion(inWindow);
-            return;
-        }
+    }
 
-        ObjectChange change = ObjectChange.between(key, present, next, diff);
-        present = next;
-        lastPresent = next.or(() -> lastPresent);
+    private void add(ObjectChange change, boolean inWindow) {
+        present = change.after();
+        lastPresent = present.or(() -> lastPresent);
         deletionSelected = false;
-        if (inWindow && next.isEmpty()) {
+        if (inWindow && present.isEmpty()) {
             heldDeletion = change;
         } else if (heldDeletion != null && isSelected(change)) {
             replace(heldDeletion, change);
@@ -101,7 +124,11 @@ public final class ObjectReplay {
             reverted = new RevertedObject(deletion.before());
         }
         reverted.followAssigned(
-                ObjectChange.between(key, deletion.before(), creation.after(), diff));
+                ObjectChange.update(
+                        key,
+                        deletion.before().orElseThrow(),
+                        creation.after().orElseThrow(),
+                        diff));
     }
 
     /// Ends the versions of the window.
@@ -140,7 +167,7 @@ public final class ObjectReplay {
         }
         Optional<String> writer = change.author().writer();
         writers.add(writer);
-        if (writer.isEmpty() && !scope.selects(writer)) {
+        if (writer.isEmpty() && !scope.selects(change.author())) {
             unattributed.add(describe(change));
         }
     }
@@ -164,9 +191,7 @@ public final class ObjectReplay {
     }
 
     private boolean isSelected(ObjectChange change) {
-        return isInScope(change)
-                && !isControllersWork(change)
-                && scope.selects(change.author().writer());
+        return isInScope(change) && !isControllersWork(change) && scope.selects(change.author());
     }
 
     /// The labels count before or after a change, which may have set or removed them.
@@ -183,19 +208,23 @@ public final class ObjectReplay {
     }
 
     /// Adds the object as the API server has it now, unless that is the last version.
-    public void addLive(Optional<ObjectNode> live) {
-        releaseDeletion();
-        long version =
-                live.map(object -> object.at("/metadata/resourceVersion").asLong(0)).orElse(0L);
-        if (live.isPresent() ? version == revision : present.isEmpty() && !terminating) {
+    public void addLive(ObjectNode live) {
+        long version = live.at("/metadata/resourceVersion").asLong(0);
+        if (version == revision) {
             return;
         }
-        if (live.isPresent()
-                && present.isPresent()
-                && !uid(live.get()).equals(uid(present.get()))) {
-            add(version, Optional.empty(), false);
+        if (present.isPresent() && !uid(live).equals(uid(present.get()))) {
+            addRemoval(version, false);
         }
-        add(live.isPresent() ? version : revision, live, false);
+        add(version, live, false);
+    }
+
+    /// Notes that the API server does not have the object.
+    public void addMissing() {
+        if (present.isPresent()) {
+            addRemoval(revision, false);
+        }
+        terminating = false;
     }
 
     private static JsonNode uid(JsonNode object) {

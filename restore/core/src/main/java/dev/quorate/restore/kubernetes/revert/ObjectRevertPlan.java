@@ -94,7 +94,7 @@ public final class ObjectRevertPlan {
         var step = new RevertStep(log);
         try {
             Optional<ObjectReplay> replay = ObjectGuard.call(() -> planner.replay(log));
-            count(log, replay);
+            replay.ifPresentOrElse(found -> count(log, found), () -> countControlled(log));
             if (replay.filter(ObjectReplay::isSelected).isPresent()) {
                 reserveHeap(log);
                 ObjectGuard.call(() -> {
@@ -118,13 +118,16 @@ public final class ObjectRevertPlan {
         steps.put(log.key, step);
     }
 
-    private synchronized void count(ObjectVersions.Log log, Optional<ObjectReplay> replayed) {
-        if (replayed.isEmpty()) {
-            controllerChanges +=
-                    log.versions.stream().filter(ObjectVersions.Version::inWindow).count();
-            return;
+    private synchronized void countControlled(ObjectVersions.Log log) {
+        for (ObjectVersions.Version version : log.versions) {
+            if (version.inWindow()
+                    && (version.bytes() == 0 || !planner.versions().scope().deletionsOnly())) {
+                controllerChanges++;
+            }
         }
-        ObjectReplay replay = replayed.get();
+    }
+
+    private synchronized void count(ObjectVersions.Log log, ObjectReplay replay) {
         controllerChanges += replay.controllerChanges();
         for (Optional<String> writer : replay.writers()) {
             if (writer.isPresent()) {

@@ -5,6 +5,7 @@ import dev.quorate.backup.kubernetes.LabelSelector;
 import dev.quorate.backup.kubernetes.ObjectFilter;
 import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.restore.kubernetes.ObjectRules;
+import dev.quorate.restore.kubernetes.fields.ChangeAuthor;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -89,11 +90,11 @@ public record ObjectScope(
     }
 
     /// Helm writes its release as `Helm`, and its objects as `helm`.
-    boolean selects(Optional<String> author) {
+    boolean selects(ChangeAuthor author) {
         if (writer.isEmpty()) {
             return true;
         }
-        return author.map(writer.get()::equalsIgnoreCase).orElse(includeUnknown);
+        return author.writer().map(writer.get()::equalsIgnoreCase).orElse(includeUnknown);
     }
 
     /// Returns the equivalent command-line arguments.

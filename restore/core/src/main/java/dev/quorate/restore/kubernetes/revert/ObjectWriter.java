@@ -25,7 +25,7 @@ record ObjectWriter(ObjectPlanner planner) {
         }
         KubeClient.Response response = send(step, true);
         if (!response.ok() && !response.outdated() && !response.notFound()) {
-            step.set(Action.FAIL, response.message());
+            step.set(Action.FAIL, reason(response));
         }
     }
 
@@ -41,7 +41,7 @@ record ObjectWriter(ObjectPlanner planner) {
                 return;
             }
             if (!response.outdated() && !response.notFound()) {
-                step.set(Action.FAIL, response.message());
+                step.set(Action.FAIL, reason(response));
                 return;
             }
 
@@ -64,6 +64,11 @@ record ObjectWriter(ObjectPlanner planner) {
             return planner.api().patchStrictly(step.path, body, dryRun);
         }
         return planner.api().delete(step.path, step.uid, step.resourceVersion, dryRun);
+    }
+
+    /// For an invalid patch, the server quotes the whole object, which may be a Secret.
+    private static String reason(KubeClient.Response response) {
+        return response.message().replaceFirst("(?s)patch: Invalid value: \".*}\": ", "");
     }
 
     private RevertStep planAgain(RevertStep step) throws IOException, InterruptedException {

@@ -7,6 +7,7 @@ import dev.quorate.restore.kubernetes.fields.ObjectDiff;
 
 import org.jspecify.annotations.Nullable;
 
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.MissingNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -19,7 +20,8 @@ import java.util.Optional;
 /// It does so twice. Where another writer changes what a selected change has touched, one copy
 /// takes the new value, and one does not. Their differences are the conflicts.
 final class RevertedObject {
-    private final Optional<ObjectNode> original;
+    /// The owners before the first selected change.
+    private final FieldOwners earlier;
 
     /// The content if conflicts are skipped; null if the object would not exist.
     private @Nullable ObjectNode skipping;
@@ -32,14 +34,11 @@ final class RevertedObject {
 
     /// @param original the version before the first selected change
     RevertedObject(Optional<ObjectNode> original) {
-        this.original = original;
+        JsonNode object = original.isPresent() ? original.get() : MissingNode.getInstance();
+        this.earlier = FieldOwners.of(object);
         this.skipping = original.map(ObjectDiff::content).orElse(null);
         this.overwriting = original.map(ObjectDiff::content).orElse(null);
-        this.owners = ownersOf(original);
-    }
-
-    private static FieldOwners ownersOf(Optional<ObjectNode> object) {
-        return FieldOwners.of(object.isPresent() ? object.get() : MissingNode.getInstance());
+        this.owners = FieldOwners.of(object);
     }
 
     /// Follows a change that is not taken back.
@@ -81,7 +80,7 @@ final class RevertedObject {
         boolean controller = change.author().controller();
         edit(change.differences(), after, controller);
         if (skipping != null) {
-            owners.follow(ownersOf(change.before()), FieldOwners.of(after));
+            owners.follow(FieldOwners.of(change.before().orElseThrow()), FieldOwners.of(after));
         } else if (!controller) {
             adopt(after);
         }
@@ -90,8 +89,8 @@ final class RevertedObject {
     /// Follows what the server has assigned to an object that replaces another, such as its cluster
     /// IP.
     void followAssigned(ObjectChange replacement) {
-        FieldOwners before = ownersOf(replacement.before());
-        FieldOwners after = ownersOf(replacement.after());
+        FieldOwners before = FieldOwners.of(replacement.before().orElseThrow());
+        FieldOwners after = FieldOwners.of(replacement.after().orElseThrow());
         List<FieldDifference> assigned =
                 replacement.differences().stream()
                         .filter(field ->
@@ -146,7 +145,7 @@ final class RevertedObject {
         if (!overwrite || overwriting == null) {
             return owners;
         }
-        FieldOwners earlier = ownersOf(original);
+
         if (skipping == null) {
             return earlier;
         }

@@ -45,8 +45,10 @@ class ObjectReplayTest {
         for (int i = 1; i < versions.length; i++) {
             if (versions[i].equals("/")) {
                 inWindow = false;
+            } else if (versions[i].equals("-")) {
+                replay.addRemoval(i, inWindow);
             } else {
-                replay.add(i, object(versions[i]), inWindow);
+                replay.add(i, object(versions[i]).orElseThrow(), inWindow);
             }
         }
         replay.releaseDeletion();

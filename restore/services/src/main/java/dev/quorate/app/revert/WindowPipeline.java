@@ -9,18 +9,20 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.app.restore.TargetResolver;
 import dev.quorate.backup.format.Agreement;
+import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.history.LiveRevision;
 import dev.quorate.backup.history.RecordedState;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.manager.state.Journal;
-import dev.quorate.restore.keys.KeyPlan;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rebuild.StagedInputs;
+import dev.quorate.restore.revert.ChangeCollector;
 import dev.quorate.restore.revert.ChangeSpan;
 import dev.quorate.restore.revert.ChangedKeys;
 import dev.quorate.restore.revert.RevertAdvice;
+import dev.quorate.restore.revert.RevertCommands;
 import dev.quorate.restore.revert.RevertWindow;
 import dev.quorate.restore.revert.WindowBounds;
 import dev.quorate.restore.revert.WindowReader;
@@ -30,56 +32,51 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.LongPredicate;
 
-/// Plans one revert, and changes nothing:
+/// Reads the history that a revert of keys or of Kubernetes objects needs, and changes nothing:
 ///
 /// 1. Check that the running cluster continues the backups.
 /// 2. Resolve the window to revisions, and read its changes.
 /// 3. Read the later changes, from the backups and from the cluster.
 /// 4. Read the values from before the window.
-/// 5. Compare each key with the cluster.
 ///
-/// @param changed receives the keys, and belongs to the plan afterward
-record RevertPlanner(
+/// @param named the window as the operator has named it
+record WindowPipeline(
         TrustedHistory history,
         RunningCluster cluster,
-        RevertRequest request,
-        ChangedKeys changed,
+        RevertCommands commands,
+        RevertWindow named,
+        ChangeCollector changed,
         ProgressListener progress) {
-    RevertPlan plan() throws IOException, InterruptedException {
-        RevertPlan.Evidence evidence;
-        try (var transfer = progress.transfer()) {
-            evidence = readHistory(transfer);
-        }
-        RevertAdvice advice = evidence.advice();
-        if (changed.needsValuesBefore()) {
-            readValuesBefore(evidence.window().orElseThrow().revisions());
-        }
-        KeyPlan.Source wanted =
-                visitor ->
-                        changed.forEach(key -> {
-                            key.value()
-                                    .ifPresent(value ->
-                                            advice.requireNoKubernetesObject(key.key(), value));
-                            visitor.visit(key);
-                        });
-        try (var _ = progress.task("Comparing the keys with the cluster")) {
-            return new RevertPlan(
-                    request,
-                    evidence,
-                    KeyPlan.compare(
-                            wanted,
-                            request.selection().keys(),
-                            cluster.keys(),
-                            request.values(),
-                            history.scratch()));
+    /// What is known about the history, beside the changes in the collector.
+    ///
+    /// @param window the selected changes; empty if there are none
+    /// @param lineage that of the running cluster
+    /// @param seenUpTo the last revision whose changes the collector has
+    record Evidence(
+            Optional<ChangeSpan> window,
+            List<RevisionRange> unknownLater,
+            LineageId lineage,
+            long seenUpTo,
+            RevertAdvice advice) {}
+
+    Evidence read() throws IOException, InterruptedException {
+        try (var _ = history.repository().reader().reuse().open()) {
+            Evidence evidence;
+            try (var transfer = progress.transfer()) {
+                evidence = readHistory(transfer);
+            }
+            if (changed.needsValuesBefore()) {
+                readValuesBefore(evidence.window().orElseThrow().revisions());
+            }
+            return evidence;
         }
     }
 
-    private RevertPlan.Evidence readHistory(TransferListener transfer)
+    private Evidence readHistory(TransferListener transfer)
             throws IOException, InterruptedException {
         // Read first, so that `--until now` does not move while the archive catches up.
         LiveRevision atStart = cluster.revision();
-        RevertWindow window = request.window();
+        RevertWindow window = named;
         LongPredicate included = _ -> true;
         if (window instanceof RevertWindow.Operation(String id)) {
             WrittenRevisions written = writtenBy(id);
@@ -87,13 +84,9 @@ record RevertPlanner(
             included = written.revisions()::contains;
         }
 
-        var resolver =
-                new WindowResolver(
-                        history, request.selection(), request.window(), progress, transfer);
+        var resolver = new WindowResolver(history, commands, named, progress, transfer);
         if (!resolver.reaches(window) && awaitArchive()) {
-            resolver =
-                    new WindowResolver(
-                            history, request.selection(), request.window(), progress, transfer);
+            resolver = new WindowResolver(history, commands, named, progress, transfer);
         }
         long now = cluster.revision().revision();
         requireSameHistory(resolver, now);
@@ -155,25 +148,29 @@ record RevertPlanner(
     }
 
     /// @param now the cluster's revision
-    private RevertPlan.Evidence readChanges(WindowResolver resolver, WindowBounds bounds, long now)
+    private Evidence readChanges(WindowResolver resolver, WindowBounds bounds, long now)
             throws IOException, InterruptedException {
         RevisionRange stored = resolver.running().current();
-        WindowReader reader = resolver.reader(bounds, changed);
-        reader.readWindow(ChangedKeys.keysMax());
-
+        WindowReader reader = resolver.reader(bounds, changed, ChangedKeys.keysMax());
+        reader.readWindow();
         boolean endsLater = bounds.possible().last() > stored.last();
+        if (!endsLater) {
+            // A refusal need not wait for the later changes.
+            var _ = reader.requireExact();
+        }
+
+        List<RevisionRange> unknown = changed.needsLaterChanges() ? reader.readLater() : List.of();
+        var recent = new RevisionRange(stored.lineage(), stored.last() + 1, now);
         if ((endsLater || changed.needsLaterChanges())
-                && !cluster.readChanges(stored.last(), now, reader::addLive)) {
+                && !cluster.readChanges(recent, reader::addLive)) {
             throw resolver.advice()
                     .notBackedUp(
                             "cannot read the changes of %s, which the backups do not have yet"
-                                    .formatted(RevisionRange.text(stored.last() + 1, now)),
+                                    .formatted(recent.text()),
                             Remedy.repeat());
         }
-        Optional<ChangeSpan> span = reader.requireExact();
-        List<RevisionRange> unknown = changed.needsLaterChanges() ? reader.readLater() : List.of();
-        return new RevertPlan.Evidence(
-                span, changed, unknown, stored.lineage(), now, resolver.advice());
+        return new Evidence(
+                reader.requireExact(), unknown, stored.lineage(), now, resolver.advice());
     }
 
     private void readValuesBefore(RevisionRange window) throws IOException, InterruptedException {
@@ -195,7 +192,7 @@ record RevertPlanner(
                     .withRemedy(Subcommand.BACKUP_STATUS.on(history.name()));
         }
         try (StagedInputs inputs = resolver.fetchKeys(point, progress)) {
-            if (!changed.addValuesBefore(inputs.rebuild(), request.selection())) {
+            if (!changed.addValuesBefore(inputs.rebuild())) {
                 throw ErrorCode.ARCHIVE_MISMATCH.error(
                         "cannot revert: the window changes a key that does not exist at revision %d of the backups"
                                 .formatted(before),
