@@ -128,7 +128,7 @@ final class RevertModel {
                         .filter(i -> before(changes, i).isEmpty())
                         .findFirst()
                         .flatMap(i -> changes.get(i).write().value());
-        if (hasLease(wanted) || hasLease(created)) {
+        if (hasLease(wanted) || (wanted.isEmpty() && hasLease(created))) {
             return Action.LEASED;
         }
         Optional<Value> current = changes.getLast().write().value();

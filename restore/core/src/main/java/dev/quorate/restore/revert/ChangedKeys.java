@@ -151,7 +151,7 @@ public final class ChangedKeys implements ChangeCollector {
             key.needsSnapshot = key.wanted == BEFORE_WINDOW;
             key.changedLater = false;
         }
-        if (creation) {
+        if (creation && key.created) {
             key.createdWithLease = change.lease() != 0;
         }
         key.revision = change.revision();
