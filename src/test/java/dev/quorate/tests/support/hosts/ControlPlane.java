@@ -91,9 +91,29 @@ public final class ControlPlane implements AutoCloseable {
         return run(yaml, "apply", "-f", "-");
     }
 
-    private String run(String input, String... arguments) throws IOException, InterruptedException {
+    /// Runs kubectl with text on its standard input.
+    public String run(String input, String... arguments) throws IOException, InterruptedException {
         var command = new ArrayList<>(List.of(programs.resolve("kubectl").toString()));
         command.addAll(List.of(arguments));
+        return runClient(command, input);
+    }
+
+    /// Runs Helm in a namespace.
+    public String helm(String namespace, String... arguments)
+            throws IOException, InterruptedException {
+        Path tools =
+                Path.of(
+                        new Script("src/test/hosts/pods.sh", Map.of())
+                                .succeed("tools")
+                                .out()
+                                .strip());
+        var command = new ArrayList<>(List.of(tools.resolve("helm").toString(), "-n", namespace));
+        command.addAll(List.of(arguments));
+        return runClient(command, "");
+    }
+
+    private String runClient(List<String> command, String input)
+            throws IOException, InterruptedException {
         var variables = Map.of("HOME", directory.toString(), "KUBECONFIG", kubeconfig().toString());
         var result =
                 new ExternalCommand(command, directory, variables)
