@@ -11,14 +11,14 @@ quorate backup log --deleted '' --since now-1d -c ${name}${options}
 quorate backup log --prefix '' --since now-15m -c ${name}${options}
 ```
 
-A revert changes only the affected keys in the running cluster. It shows its plan and asks for confirmation. Replace `PREFIX` with the key prefix, and `FIRST-LAST` with the revisions of the accident. The first command undoes only deletions. The second undoes every change, so it also deletes the keys that were created:
+A revert changes only the affected keys in the running cluster. It shows its plan and asks for confirmation. Replace `PREFIX` with the key prefix, and `RANGE` with the revisions of the accident, as in `5120-5199`. The first command undoes only deletions. The second undoes every change, so it also deletes the keys that were created:
 
 ```sh
-quorate revert --deleted PREFIX --revisions FIRST-LAST -c ${name}${options}
-quorate revert --prefix PREFIX --revisions FIRST-LAST -c ${name}${options}
+quorate revert --deleted PREFIX --revisions RANGE -c ${name}${options}
+quorate revert --prefix PREFIX --revisions RANGE -c ${name}${options}
 ```
 
-To read the old data in a separate cluster on this machine, replace `REVISION` with the revision before `FIRST`:
+To read the old data in a separate cluster on this machine, replace `REVISION` with the last revision before the accident:
 
 ```sh
 quorate restore run -c ${name} --to-revision REVISION --as ${DnsLabel.withSuffix(name, "-before")} --local 1${options}

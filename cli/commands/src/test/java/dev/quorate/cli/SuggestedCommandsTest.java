@@ -165,7 +165,7 @@ class SuggestedCommandsTest {
                         .replaceAll("(?<=[\\w%$]s|[a-z]{2})(%(\\d\\$)?s)+(?= |$)", "")
                         .replaceAll("%(\\d\\$)?d", "3")
                         .replaceAll("%(\\d\\$)?s", VALUE)
-                        .replace("FIRST-LAST", VALUE)
+                        .replace("RANGE", VALUE)
                         .replace("%%", "%");
         return problem(
                 Pattern.compile("'[^']*'|\"[^\"]*\"|\\S+")

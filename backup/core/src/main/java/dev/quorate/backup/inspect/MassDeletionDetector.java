@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.SequencedMap;
@@ -49,6 +50,8 @@ public final class MassDeletionDetector implements HistoryVisitor {
     private final List<TimelinePart.Missing> missing = new ArrayList<>();
     private TransientKeys transientKeys = new TransientKeys();
     private @Nullable OpenBurst request;
+    private @Nullable BurstSeries series;
+    private @Nullable BurstSeries largestSeries;
     private long waitingBytes;
     private long openBytes;
     private long omitted;
@@ -198,6 +201,7 @@ public final class MassDeletionDetector implements HistoryVisitor {
         }
         closeOverlapping("");
         transientKeys = new TransientKeys();
+        series = null;
     }
 
     private void close(Slot slot) {
@@ -213,11 +217,30 @@ public final class MassDeletionDetector implements HistoryVisitor {
         if (burst.deletions() < deletionsMin || !(reportsAll || ended.standsOut())) {
             return;
         }
+        addToSeries(burst);
         found.add(burst);
         if (found.size() > burstsMax) {
             found.remove();
             omitted++;
         }
+    }
+
+    private void addToSeries(MassDeletion burst) {
+        if (burst.routine() || burst.kubernetes()) {
+            return;
+        }
+        series =
+                series != null && series.isContinuedBy(burst, quiet)
+                        ? series.with(burst)
+                        : new BurstSeries(burst, 1);
+        if (largestSeries == null || series.all().deletions() >= largestSeries.all().deletions()) {
+            largestSeries = series;
+        }
+    }
+
+    /// Returns the series with the most deletions, including omitted bursts. Call [#found] first.
+    public Optional<BurstSeries> largestSeries() {
+        return Optional.ofNullable(largestSeries);
     }
 
     /// Returns the largest bursts in chronological order. Routine bursts are omitted first.

@@ -4,7 +4,9 @@ import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.SequencedMap;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -28,6 +30,10 @@ final class TransientKeys {
 
     private final SequencedMap<String, Stamp> creations = new LinkedHashMap<>();
     private final SequencedMap<String, Family> families = new LinkedHashMap<>();
+
+    /// The first deletions of keys that may have been created just before the searched range.
+    private final Map<String, Deletion> ofUnknownAge = new HashMap<>();
+
     private @Nullable Stamp start;
 
     /// The position of a change, without its key, which can have a megabyte.
@@ -59,7 +65,7 @@ final class TransientKeys {
     static final class Deletion {
         private final KeyEvent event;
         private final Family family;
-        private final boolean shortLived;
+        private boolean shortLived;
 
         private Deletion(KeyEvent event, Family family, boolean shortLived) {
             this.event = event;
@@ -84,7 +90,13 @@ final class TransientKeys {
     void put(KeyEvent put) {
         Stamp now = advanceTo(put);
         if (put.kind() == KeyEvent.Kind.CREATED) {
-            creations.putLast(DeletionCounts.path(put.key()), now);
+            String key = DeletionCounts.path(put.key());
+            creations.putLast(key, now);
+            // A lock returns under its name. A key that a script has deleted does not.
+            Deletion earlier = ofUnknownAge.remove(key);
+            if (earlier != null) {
+                earlier.shortLived = true;
+            }
         }
     }
 
@@ -100,9 +112,14 @@ final class TransientKeys {
             family.generations++;
             family.generationEnd = now.revision();
         }
-        // A key may have been created just before the searched range.
-        boolean ageUnknown = start != null && start.isShortlyBefore(now);
-        return new Deletion(deletion, family, created != null || ageUnknown);
+        var result = new Deletion(deletion, family, created != null);
+        if (created == null
+                && start != null
+                && start.isShortlyBefore(now)
+                && ofUnknownAge.size() < ENTRIES_MAX) {
+            ofUnknownAge.put(key, result);
+        }
+        return result;
     }
 
     private Stamp advanceTo(KeyEvent change) {

@@ -302,4 +302,37 @@ class DeletionUndoTest {
             assertThat(unlisted).as("seed %d", seed).isEmpty();
         }
     }
+
+    @Test
+    void oldKeysThatAreDeletedAtTheStartOfASearchAreNotRoutine() {
+        for (int i = 0; i < 20; i++) {
+            keys.put("/app/orders/" + i, "old");
+        }
+        for (int i = 0; i < 20; i++) {
+            delete("/app/orders/" + i);
+            takeAndRelease("/app/orders/" + (100 + i));
+            pass(1);
+        }
+
+        assertThat(revived(onlyAccident("/app/")).values()).filteredOn("old"::equals).hasSize(20);
+    }
+
+    @Test
+    void aSeriesCoversTheBurstsBeyondTheLimit() {
+        for (int key = 0; key < 2000; key++) {
+            put("/app/tenant-%d/%d".formatted(key % 100, key), "old");
+        }
+        pass(100);
+        for (int tenant = 0; tenant < 100; tenant++) {
+            deletePrefix("/app/tenant-%d/".formatted(tenant));
+            pass(1);
+        }
+        var detector =
+                MassDeletionDetector.listing(
+                        new KeyScope.Prefix(new byte[0]), Duration.ofSeconds(10), 1, 50);
+        history.forEach(detector::change);
+
+        assertThat(detector.found()).hasSize(50);
+        assertThat(revived(detector.largestSeries().orElseThrow().all())).hasSize(2000);
+    }
 }

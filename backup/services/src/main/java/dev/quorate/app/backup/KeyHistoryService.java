@@ -9,6 +9,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.HistoryVisitor;
+import dev.quorate.backup.inspect.MassDeletion;
 import dev.quorate.backup.inspect.MassDeletionDetector;
 import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.inspect.TimelinePart;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /// Searches the archive and the snapshots for changes to keys.
 public final class KeyHistoryService {
@@ -39,7 +41,11 @@ public final class KeyHistoryService {
             long omitted,
             List<HistoryEntry.UnknownChanges> gaps,
             @JsonIgnore Optional<TimelinePart> newest,
-            @JsonIgnore boolean severalLineages) {}
+            @JsonIgnore boolean severalLineages,
+            @JsonIgnore Optional<Series> series) {}
+
+    /// The bursts in quick succession that have the most deletions, as one.
+    public record Series(DeletionBurst all, long bursts) {}
 
     /// Streams the matching changes to a visitor, and returns the newest part of the history.
     public Optional<TimelinePart> read(
@@ -63,23 +69,24 @@ public final class KeyHistoryService {
                 history.cluster().liveHistory(timeline, history.all().lineages());
         var onServers = history.cluster().spec().filter(ClusterSpec::onServers).isPresent();
         var severalLineages = timeline.lineageHistories().size() > 1;
+        Function<MassDeletion, DeletionBurst> describe =
+                burst ->
+                        DeletionBurst.of(
+                                burst,
+                                history.name(),
+                                clusterExists,
+                                burst.lastRevision() <= live.getOrDefault(burst.lineage(), 0L),
+                                onServers,
+                                severalLineages,
+                                options);
         return new Deletions(
-                detector.found().stream()
-                        .map(burst ->
-                                DeletionBurst.of(
-                                        burst,
-                                        history.name(),
-                                        clusterExists,
-                                        burst.lastRevision()
-                                                <= live.getOrDefault(burst.lineage(), 0L),
-                                        onServers,
-                                        severalLineages,
-                                        options))
-                        .toList(),
+                detector.found().stream().map(describe).toList(),
                 detector.omitted(),
                 detector.missing().stream().map(HistoryEntry::of).toList(),
                 newest(timeline),
-                severalLineages);
+                severalLineages,
+                detector.largestSeries()
+                        .map(series -> new Series(describe.apply(series.all()), series.bursts())));
     }
 
     /// Says where the searched history ends, and warns if the query asks for later changes that the

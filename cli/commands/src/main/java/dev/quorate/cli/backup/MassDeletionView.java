@@ -83,7 +83,10 @@ final class MassDeletionView {
         DeletionBurst burst = largest.get();
         Remedy wholeCluster = burst.restoreAll().comment("restore the whole cluster");
         if (!burst.kubernetes()) {
-            return undoKeys(burst).or(otherReverts(found, burst)).or(wholeCluster);
+            Remedy series = undoSeries(found);
+            return (series.isEmpty() ? undoKeys(burst) : series.or(undoKeys(burst)))
+                    .or(otherReverts(found, burst))
+                    .or(wholeCluster);
         }
         // An object becomes terminating some time before its key is deleted.
         Instant since = burst.from().minus(Duration.ofMinutes(15));
@@ -94,6 +97,24 @@ final class MassDeletionView {
                 .comment("prints the kube restore command")
                 .or(otherReverts(found, burst))
                 .or(wholeCluster);
+    }
+
+    /// Covers a script that has more bursts than get a command. It may include others' deletions,
+    /// so it only plans.
+    private static Remedy undoSeries(KeyHistoryService.Deletions found) {
+        Optional<KeyHistoryService.Series> series =
+                found.series().filter(one -> one.bursts() > 1 + OTHER_COMMANDS_MAX);
+        if (series.isEmpty() || series.get().all().revert().isEmpty()) {
+            return Remedy.NONE;
+        }
+        return series.get()
+                .all()
+                .revert()
+                .get()
+                .with("--dry-run")
+                .comment(
+                        "plan the undo of %d bursts in quick succession"
+                                .formatted(series.get().bursts()));
     }
 
     private static Remedy undoKeys(DeletionBurst burst) {

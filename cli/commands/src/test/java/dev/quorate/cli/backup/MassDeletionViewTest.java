@@ -37,7 +37,8 @@ class MassDeletionViewTest {
     }
 
     private static KeyHistoryService.Deletions found(List<DeletionBurst> items) {
-        return new KeyHistoryService.Deletions(items, 0, List.of(), Optional.empty(), false);
+        return new KeyHistoryService.Deletions(
+                items, 0, List.of(), Optional.empty(), false, Optional.empty());
     }
 
     private static KeyHistoryService.Deletions inRunningCluster(MassDeletion... bursts) {

@@ -87,7 +87,12 @@ record RevertRun(
                         plan.evidence().seenUpTo() + 1,
                         cluster.revision().revision());
         if (!cluster.readChanges(since, changed::addLater)) {
-            changed.addLaterGap();
+            throw plan.evidence()
+                    .advice()
+                    .notBackedUp(
+                            "cannot read the changes of %s, which were made since the plan"
+                                    .formatted(since.text()),
+                            plan.command());
         }
     }
 
