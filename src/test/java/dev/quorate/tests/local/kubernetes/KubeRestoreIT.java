@@ -539,6 +539,50 @@ class KubeRestoreIT {
     }
 
     @Test
+    void returnsFieldsToTheirEarlierManagers() throws Exception {
+        var objects =
+                """
+                {apiVersion: v1, kind: ConfigMap, metadata: {name: %s}, data: {%s}}
+                {apiVersion: v1, kind: ServiceAccount, metadata: {name: default}, imagePullSecrets: [{name: %s}]}
+                """;
+        var clientSide =
+                "{apiVersion: v1, kind: ConfigMap, metadata: {name: client}, data: {%s}}\n";
+        create("managers", clientSide.formatted("a: old, b: old"));
+        applyOnServer("managers", objects.formatted("server", "a: old, b: old", "old"));
+        applyOnServer("managers", objects.formatted("interrupted", "a: old, b: old", "old"));
+        delete("namespace", "managers");
+
+        // What a restore leaves if it is killed after a creation, and a later change by a team.
+        plane.kubectl("create", "namespace", "managers");
+        plane.kubectl(
+                "create",
+                "configmap",
+                "interrupted",
+                "-n",
+                "managers",
+                "--field-manager=quorate",
+                "--from-literal=a=old",
+                "--from-literal=b=old");
+        plane.kubectl(
+                "patch",
+                "configmap/interrupted",
+                "-n",
+                "managers",
+                "--field-manager=team",
+                "-p",
+                "{\"data\": {\"b\": \"team\"}}");
+        restore("-n", "managers", "--yes").expect(0);
+
+        applyOnServer("managers", objects.formatted("server", "a: new", "new"));
+        applyOnServer("managers", objects.formatted("interrupted", "a: new", "new"));
+        plane.apply(documents("managers", clientSide.formatted("a: new")));
+        assertThat(get("managers", "configmap/server").path("data")).hasToString("{\"a\":\"new\"}");
+        assertThat(get("managers", "configmap/client").path("data")).hasToString("{\"a\":\"new\"}");
+        assertThat(get("managers", "configmap/interrupted").path("data"))
+                .hasToString("{\"a\":\"new\",\"b\":\"team\"}");
+    }
+
+    @Test
     void restoresObjectsThatKubernetesCompletes() throws Exception {
         create(
                 "special",
@@ -806,6 +850,12 @@ class KubeRestoreIT {
         plane.kubectl("create", "namespace", namespace);
         plane.kubectl("wait", "-n", namespace, "serviceaccount/default", "--for=create");
         plane.apply(documents(namespace, objects));
+    }
+
+    private static void applyOnServer(String namespace, String objects) throws Exception {
+        Path file =
+                Files.writeString(directory.resolve("apply.yaml"), documents(namespace, objects));
+        plane.kubectl("apply", "--server-side", "--field-manager=gitops", "-f", file.toString());
     }
 
     private static String documents(String namespace, String objects) {

@@ -7,9 +7,11 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.restore.kubernetes.ObjectOutcome.Action;
+import dev.quorate.restore.kubernetes.fields.FieldOwners;
 
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.MissingNode;
 import tools.jackson.databind.node.ObjectNode;
 
 import java.time.Duration;
@@ -27,6 +29,7 @@ import java.util.function.Predicate;
 ///
 /// Objects are created without owner references, which are added at the end. Creating owners first
 /// would let a StatefulSet or an operator create an empty PVC or a new password in the meantime.
+/// Then the fields return to their earlier field managers.
 public final class ObjectRestorer {
     /// Marks an object that still lacks its owner references, so that a second run adds them.
     static final String OWNERS_PENDING = "quorate.dev/owners-pending";
@@ -66,7 +69,18 @@ public final class ObjectRestorer {
 
     /// Returns whether an interrupted restore has created an object, and has more to do with it.
     public static boolean isUnfinished(JsonNode live) {
-        return live.at("/metadata/annotations").has(OWNERS_PENDING);
+        return lacksOwnerReferences(live) || hasFieldsOfQuorate(live);
+    }
+
+    static boolean lacksOwnerReferences(JsonNode object) {
+        return object.at("/metadata/annotations").has(OWNERS_PENDING);
+    }
+
+    /// Only the content counts: owner references and finalizers remain Quorate's.
+    static boolean hasFieldsOfQuorate(JsonNode live) {
+        FieldOwners content =
+                FieldOwners.of(MissingNode.getInstance()).withContentOf(FieldOwners.of(live));
+        return content.toJson().findValuesAsString("manager").contains(FieldOwners.QUORATE);
     }
 
     /// Returns whether the cluster still has the very object that the selection names in a backup.
@@ -234,7 +248,8 @@ public final class ObjectRestorer {
 
     /// Returns whether [#apply] would change the cluster.
     public boolean hasChanges() {
-        return steps.stream().anyMatch(step -> step.isToCreate() || step.ownersPending);
+        return steps.stream()
+                .anyMatch(step -> step.isToCreate() || step.ownersPending || step.handover != null);
     }
 
     /// Validates the objects on the server, except those that depend on a namespace, a definition,
@@ -284,6 +299,7 @@ public final class ObjectRestorer {
             if (step.ownersPending) {
                 step.guard(() -> addOwners(step));
             }
+            step.guard(() -> step.returnFields(api));
             if (step.action == Action.CREATED) {
                 step.guard(() -> checkPods(step));
             }
@@ -312,7 +328,8 @@ public final class ObjectRestorer {
         }
         if (response.ok()) {
             step.action = Action.CREATED;
-            step.ownersPending = step.body.at("/metadata/annotations").has(OWNERS_PENDING);
+            step.ownersPending = lacksOwnerReferences(step.body);
+            step.handover = new ObjectStep.Handover(response.body(), step.storedOwners());
         } else if (response.alreadyExists()) {
             step.set(Action.EXISTS, "");
             step.warnings.add(

@@ -5,6 +5,9 @@ import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
 import dev.quorate.restore.kubernetes.ObjectOutcome.Action;
 import dev.quorate.restore.kubernetes.ObjectSelection.Entry;
+import dev.quorate.restore.kubernetes.fields.FieldOwners;
+
+import org.jspecify.annotations.Nullable;
 
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
@@ -31,6 +34,12 @@ final class ObjectStep {
 
     /// The volume to bind a PVC to, as it was when the plan was made.
     Optional<JsonNode> volume = Optional.empty();
+
+    /// Null unless the fields have yet to return to their earlier owners.
+    @Nullable Handover handover;
+
+    /// @param written the object with the fields that Quorate owns
+    record Handover(JsonNode written, FieldOwners wanted) {}
 
     ObjectStep(Entry entry) {
         this.entry = entry;
@@ -136,7 +145,7 @@ final class ObjectStep {
     void exists(JsonNode live, boolean abandonedVolume) {
         var volume = body.at("/spec/volumeName").asString("");
         set(Action.EXISTS, "");
-        ownersPending = ObjectRestorer.isUnfinished(live);
+        ownersPending = ObjectRestorer.lacksOwnerReferences(live);
         liveOwners = live.at("/metadata/ownerReferences");
         if (ObjectRules.isTerminating(live)) {
             set(Action.FAILED, "still terminating; retry when the object is gone");
@@ -151,7 +160,43 @@ final class ObjectStep {
                         .anyMatch(data ->
                                 !data.getValue().equals(live.path("data").path(data.getKey())))) {
             set(Action.FAILED, "a new Secret has this name, and its data differs from the backup");
+        } else if (isReplacedBy(live)) {
+            resumeHandover(live);
         }
+    }
+
+    FieldOwners storedOwners() {
+        return FieldOwners.of(entry.at(""));
+    }
+
+    /// Plans the rest of a restore that was interrupted after it had written the object.
+    private void resumeHandover(JsonNode live) {
+        FieldOwners present = FieldOwners.of(live);
+        FieldOwners wanted = storedOwners();
+        if (ObjectRestorer.hasFieldsOfQuorate(live)) {
+            // Fields that others have written since stay theirs.
+            wanted.follow(storedOwners(), present);
+        } else if (!isDefaultAccount() || !present.all().isEmpty()) {
+            // Only the patch of a generated account leaves no entry in `managedFields`.
+            return;
+        }
+        if (!present.withContentOf(wanted).isSameAs(present)) {
+            handover = new Handover(live, wanted);
+        }
+    }
+
+    /// Returns the fields that Quorate has written to their earlier owners.
+    void returnFields(KubeClient api) throws InterruptedException {
+        if (handover == null) {
+            return;
+        }
+        OwnerPatch.apply(api, path(key.name()), handover.written(), handover.wanted())
+                .ifPresent(reason ->
+                        warnings.add(
+                                "its fields did not return to their earlier managers, so a"
+                                        + " server-side apply may conflict: "
+                                        + reason));
+        handover = null;
     }
 
     /// Returns whether Kubernetes has replaced the `default` account with an empty one, which no
