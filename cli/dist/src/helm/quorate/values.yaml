@@ -63,6 +63,8 @@ rbac:
   restoreStatefulSet: false
   # Allows "kube restore" in the pod. These rights amount to control of the Kubernetes cluster.
   restoreObjects: false
+  # Allows "kube revert" in the pod: the rights of restoreObjects, and the right to delete every object.
+  revertObjects: false
 
 serviceAccount:
   # For example, a cloud role that grants access to the store.

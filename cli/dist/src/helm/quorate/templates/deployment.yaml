@@ -24,7 +24,7 @@ spec:
         checksum/spec: {{ include "quorate.spec" . | sha256sum | quote }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
-      automountServiceAccountToken: {{ or .Values.rbac.restoreStatefulSet .Values.rbac.restoreObjects }}
+      automountServiceAccountToken: {{ or .Values.rbac.restoreStatefulSet .Values.rbac.restoreObjects .Values.rbac.revertObjects | default false }}
       # The daemon takes up to 50s to upload pending changes and stop.
       terminationGracePeriodSeconds: 60
       {{- include "quorate.pod" . | nindent 6 }}

@@ -40,25 +40,27 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: "{{ $role }}:restore-statefulset"}
 subjects: [{kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace | quote }}}]
 {{- end }}
-{{- if .Values.rbac.restoreObjects }}
+{{- range $action, $verbs := dict "restore" "get, create, patch" "revert" "get, create, patch, delete" }}
+{{- if get $.Values.rbac (print $action "Objects") }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ $role }}:restore-objects
+  name: {{ $role }}:{{ $action }}-objects
   labels:
-    {{- include "quorate.labels" . | nindent 4 }}
+    {{- include "quorate.labels" $ | nindent 4 }}
 rules:
-  - {apiGroups: ["*"], resources: ["*"], verbs: [get, create, patch]}
+  - {apiGroups: ["*"], resources: ["*"], verbs: [{{ $verbs }}]}
   # A namespace's Roles and RoleBindings may grant rights that this account lacks.
   - {apiGroups: [rbac.authorization.k8s.io], resources: [roles, clusterroles], verbs: [bind, escalate]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: {{ $role }}:restore-objects
+  name: {{ $role }}:{{ $action }}-objects
   labels:
-    {{- include "quorate.labels" . | nindent 4 }}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "{{ $role }}:restore-objects"}
-subjects: [{kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace | quote }}}]
+    {{- include "quorate.labels" $ | nindent 4 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "{{ $role }}:{{ $action }}-objects"}
+subjects: [{kind: ServiceAccount, name: {{ $name }}, namespace: {{ $.Release.Namespace | quote }}}]
+{{- end }}
 {{- end }}

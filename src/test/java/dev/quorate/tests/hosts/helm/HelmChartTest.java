@@ -80,7 +80,7 @@ class HelmChartTest {
                 etcd: {tlsSecret: client, passwordSecret: root, passwordKey: etcd-root-password}
                 daemon: {existingSecret: daemon}
                 persistence: {sizeLimit: 40Gi}
-                rbac: {restoreStatefulSet: true, restoreObjects: true}
+                rbac: {restoreStatefulSet: true, restoreObjects: true, revertObjects: true}
                 serviceMonitor: {enabled: true, labels: {release: prometheus}}
                 prometheusRule: {enabled: true}
                 grafanaDashboard: {enabled: true}
@@ -195,6 +195,25 @@ class HelmChartTest {
                 .contains(
                         "--store azure://acme/etcd --azure-endpoint " + endpoint,
                         "adopt --deployment");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"restore, get create patch", "revert, get create patch delete"})
+    void mayDeleteObjectsOnlyForARevert(String action, String verbs) {
+        List<JsonNode> objects =
+                render("-f controlPlane --set rbac.%sObjects=true".formatted(action));
+        JsonNode role = only(objects, "ClusterRole");
+
+        assertThat(role.at("/rules/0/verbs").valueStream().map(JsonNode::asString))
+                .containsExactly(verbs.split(" "));
+        assertThat(role.at("/rules/1/verbs")).hasToString("[\"bind\",\"escalate\"]");
+        assertThat(only(objects, "ClusterRoleBinding").at("/roleRef/name"))
+                .isEqualTo(role.at("/metadata/name"));
+        assertThat(
+                        only(objects, "Deployment")
+                                .at("/spec/template/spec/automountServiceAccountToken")
+                                .asBoolean())
+                .isTrue();
     }
 
     @Test
