@@ -54,6 +54,16 @@ public final class KeyHistoryService {
         return newest(search(query, visitor, progress));
     }
 
+    /// Returns the last revision of each lineage that the running cluster has in its history; empty
+    /// if no such cluster is registered.
+    public Map<LineageId, Long> liveHistory(ProgressListener progress)
+            throws IOException, InterruptedException {
+        try (var transfer = progress.transfer()) {
+            return history.cluster()
+                    .liveHistory(history.keys(transfer).timeline(), history.all().lineages());
+        }
+    }
+
     /// Finds bursts of deletions.
     ///
     /// @param options appended to the suggested restore commands

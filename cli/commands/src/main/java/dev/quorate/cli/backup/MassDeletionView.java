@@ -94,7 +94,7 @@ final class MassDeletionView {
                 .on(cluster)
                 .withAll(options)
                 .with("--since", Text.time(since))
-                .comment("prints the kube restore command")
+                .comment("prints the command that undoes it")
                 .or(otherReverts(found, burst))
                 .or(wholeCluster);
     }

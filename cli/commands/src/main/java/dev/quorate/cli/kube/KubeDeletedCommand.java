@@ -1,5 +1,6 @@
 package dev.quorate.cli.kube;
 
+import dev.quorate.RemedyStep;
 import dev.quorate.Text;
 import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.app.kube.KubeDeletionService;
@@ -24,6 +25,7 @@ import picocli.CommandLine.Option;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -125,11 +127,16 @@ public final class KubeDeletedCommand extends BaseCommand {
                 new Table("TIME", "OBJECTS", "REVISION BEFORE", wide ? "COMMAND" : "DELETED")
                         .fitting(output.format, "DELETED");
         for (var incident : found.items()) {
+            Iterator<String> lines =
+                    wide
+                            ? incident.restore().steps().stream().map(RemedyStep::text).iterator()
+                            : List.of(incident.summary()).iterator();
             table.row(
                     (incident.timed() ? "" : "≤") + Text.time(incident.time()),
                     Text.number(incident.objects().size()),
                     Long.toString(incident.revisionBefore()),
-                    wide ? incident.restore().text() : incident.summary());
+                    lines.next());
+            lines.forEachRemaining(line -> table.row("", "", "", line));
         }
         return table;
     }

@@ -1,5 +1,6 @@
 package dev.quorate.restore.kubernetes;
 
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.inspect.HistoryVisitor;
 import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.inspect.Timeline;
@@ -10,27 +11,37 @@ import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
 import dev.quorate.restore.keys.BackupKey;
 
-import org.jspecify.annotations.Nullable;
-
 import tools.jackson.databind.JsonNode;
 
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.SequencedSet;
+import java.util.SequencedMap;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /// Groups deletions of Kubernetes objects into incidents, and leaves out routine deletions. It
 /// needs all changes with their values, because a deletion does not say what was deleted.
 public final class IncidentDetector implements HistoryVisitor {
-    /// The longest pause within an incident. Kubernetes deletes Pods after a grace period of 30s.
-    private static final Duration PAUSE_MAX = Duration.ofSeconds(40);
+    /// The longest pause between the beginnings of two deletions that one command has made. Two
+    /// incidents only cost a second command, but a merged one revives what was deleted on purpose.
+    private static final Duration PAUSE_MAX = Duration.ofSeconds(5);
+
+    /// How long the garbage collector may take to delete an object after its owner.
+    private static final Duration COLLECTION_MAX = Duration.ofSeconds(40);
+
+    /// Renewed every two seconds, so it measures a pause between changes that have no exact time.
+    private static final ResourceKey HEARTBEAT =
+            new ResourceKey("", "leases", "kube-system", "kube-controller-manager");
+
+    private static final int PAUSE_HEARTBEATS_MAX = 3;
 
     /// The suffixes that controllers add to names: a hash, or the minute of a CronJob's run.
     private static final Pattern GENERATED =
@@ -49,43 +60,85 @@ public final class IncidentDetector implements HistoryVisitor {
     private final Map<ResourceKey, Incident> deleted = new HashMap<>();
     private final Map<ResourceKey, String> warnings = new LinkedHashMap<>();
     private long routine;
+    private long heartbeats;
     private boolean kubernetes;
 
-    /// @param owned whether the object has an owner
-    /// @param began the change that made the object terminating
-    private record Seen(boolean routine, boolean owned, Optional<KeyEvent> began) {}
+    /// @param owners the names of the object's owners
+    /// @param written the revision of the last put before its deletion, or 0
+    /// @param terminating whether its deletion has begun
+    private record Seen(boolean routine, List<String> owners, long written, boolean terminating) {
+        static final Seen NEVER = new Seen(false, List.of(), 0, false);
+    }
 
     /// The properties of an object that may explain its deletion.
-    private record Traits(boolean terminating, boolean controlled, boolean owned) {
+    private record Traits(Optional<Instant> requested, boolean controlled, List<String> owners) {
         static Traits of(ResourceKey key, JsonNode object) {
             return new Traits(
-                    ObjectRules.deletionRequested(object).isPresent(),
+                    ObjectRules.deletionRequested(object),
                     ObjectRules.controller(key, object).isPresent(),
-                    !object.at("/metadata/ownerReferences").isEmpty());
+                    object.at("/metadata/ownerReferences").findValuesAsString("name"));
         }
     }
 
-    /// Related deletions: those in one namespace without a long pause, of a definition with its
-    /// custom resources and their dependents, or of one cluster-scoped object.
+    /// The deletion of one object.
+    ///
+    /// @param began the first of its changes that was searched
+    /// @param written the revision of the object's last earlier put, or 0 if none was searched
+    /// @param requested the time in the object, if it was terminating
+    public record Deletion(
+            ResourceKey key, KeyEvent began, long written, Optional<Instant> requested) {
+        /// Returns whether the deletion may have begun before the searched changes.
+        ///
+        /// @param since the start of the search
+        public boolean beganBefore(Instant since) {
+            if (written > 0) {
+                return false;
+            }
+            // A namespace or a definition is always terminating first.
+            return requested.map(since::isAfter).orElse(ObjectRules.isContainer(key));
+        }
+    }
+
+    /// The deletions that one command has probably caused: those in one namespace without a pause,
+    /// of a definition with its custom resources and their dependents, or of one cluster-scoped
+    /// object.
     public static final class Incident {
-        private final SequencedSet<ResourceKey> objects = new LinkedHashSet<>();
-        private KeyEvent first;
+        private final SequencedMap<ResourceKey, Deletion> deletions = new LinkedHashMap<>();
+        private final Set<String> names = new HashSet<>();
+        private final KeyEvent first;
+        private KeyEvent lastBegan;
+        private long heartbeatsAtLastBegan;
+        private long lastRevision;
         private Instant until;
         private boolean terminating;
-        private boolean objectsFirst;
+
+        /// Whether an object is gone, or a namespace or a definition is being emptied.
+        private boolean effective;
 
         private Incident(KeyEvent first) {
             this.first = first;
+            this.lastBegan = first;
             this.until = first.notAfter();
         }
 
         public List<ResourceKey> objects() {
-            return List.copyOf(objects);
+            return List.copyOf(deletions.keySet());
+        }
+
+        /// Returns the deletions in the order in which they began.
+        public List<Deletion> deletions() {
+            return List.copyOf(deletions.values());
         }
 
         /// Returns the change with which the deletion began.
         public KeyEvent first() {
             return first;
+        }
+
+        /// Returns the revisions in which the deletions began, up to the end of the deletion of a
+        /// namespace or a definition.
+        public RevisionRange revisions() {
+            return new RevisionRange(first.lineage(), first.revision(), lastRevision);
         }
 
         /// Returns whether the namespace or definition was still terminating at the end of the
@@ -94,24 +147,16 @@ public final class IncidentDetector implements HistoryVisitor {
             return terminating;
         }
 
+        /// Returns the deletion of the namespace or the definition, if there is one.
+        public Optional<Deletion> container() {
+            return deletions.values().stream()
+                    .filter(deletion -> ObjectRules.isContainer(deletion.key()))
+                    .findFirst();
+        }
+
         /// Returns whether the namespace itself was deleted.
         public boolean wholeNamespace() {
-            return objects.stream().anyMatch(IncidentDetector::isNamespace);
-        }
-
-        /// Returns the selection that restores the objects.
-        public ObjectSelection selection() {
-            var key = objects.getFirst();
-            if (wholeNamespace() || (objects.size() > 1 && !ObjectRules.isContainer(key))) {
-                return ObjectSelection.ofNamespace(isNamespace(key) ? key.name() : key.namespace());
-            }
-            return new ObjectSelection(key.qualifiedResource(), key.namespace(), key.name());
-        }
-
-        /// Returns whether objects were deleted before their namespace, as `kubectl delete -f` may
-        /// do.
-        public boolean objectsFirst() {
-            return objectsFirst;
+            return container().filter(deletion -> isNamespace(deletion.key())).isPresent();
         }
     }
 
@@ -121,7 +166,9 @@ public final class IncidentDetector implements HistoryVisitor {
 
     /// Returns the incidents, oldest first.
     public List<Incident> incidents() {
-        return incidents.stream().filter(incident -> !incident.objects.isEmpty()).toList();
+        return incidents.stream()
+                .filter(incident -> incident.effective && !incident.deletions.isEmpty())
+                .toList();
     }
 
     public List<TimelinePart.Missing> gaps() {
@@ -169,6 +216,9 @@ public final class IncidentDetector implements HistoryVisitor {
 
     private void written(ResourceKey key, KeyEvent change) {
         kubernetes = kubernetes || BackupKey.isKubernetesObject(change.key(), change.value());
+        if (key.equals(HEARTBEAT)) {
+            heartbeats++;
+        }
         if (ObjectRules.isTransient(key)) {
             return;
         }
@@ -178,38 +228,42 @@ public final class IncidentDetector implements HistoryVisitor {
         if (change.kind() == KeyEvent.Kind.CREATED
                 && release.matches()
                 && last != null
-                && last.objects.size() == 1) {
-            var old = HELM_RELEASE.matcher(last.objects.getFirst().name());
+                && last.deletions.size() == 1) {
+            var old = HELM_RELEASE.matcher(last.objects().getFirst().name());
             if (old.matches()
                     && old.group(1).equals(release.group(1))
                     && Integer.parseInt(old.group(2)) < Integer.parseInt(release.group(2))) {
-                hide(last.objects.getFirst());
+                hide(last.objects().getFirst());
             }
         }
+        // The removal of an earlier object with this name may be in a gap.
+        var earlier =
+                change.kind() == KeyEvent.Kind.CREATED
+                        ? Seen.NEVER
+                        : seen.getOrDefault(key, Seen.NEVER);
         try {
             var object = decoder.decode(change.key(), change.value());
             var traits = ObjectGuard.call(() -> Traits.of(key, object.json()));
-            var earlier = Optional.ofNullable(seen.get(key)).flatMap(Seen::began);
-            var began = earlier;
-            if (earlier.isEmpty() && traits.terminating()) {
-                began = Optional.of(change);
+            var replaced = traits.controlled() && ObjectRules.isReplica(key);
+            var terminating = traits.requested().isPresent();
+            var written = terminating ? earlier.written() : change.revision();
+            var now = new Seen(replaced, traits.owners(), written, terminating);
+            if (!earlier.terminating()) {
+                seen.put(key, now);
             }
-            seen.put(
-                    key,
-                    new Seen(
-                            traits.controlled() && ObjectRules.isReplica(key),
-                            traits.owned(),
-                            began));
             if (change.kind() == KeyEvent.Kind.CREATED
                     && (traits.controlled() || ObjectRules.service(key).isPresent())) {
                 hide(key);
             }
-            if (ObjectRules.isContainer(key) && earlier.isEmpty() && began.isPresent()) {
-                var incident = add(key, false, change, change);
-                incident.terminating = true;
-                incident.objectsFirst = incident.objects.size() > 1;
+            if (terminating && !earlier.terminating() && !replaced) {
+                begin(new Deletion(key, change, written, traits.requested()), traits.owners());
             }
         } catch (UnreadableValueException unreadable) {
+            if (!earlier.terminating()) {
+                seen.put(
+                        key,
+                        new Seen(earlier.routine(), earlier.owners(), change.revision(), false));
+            }
             // Encrypted values are normal, and this search does not need their keys.
             if (unreadable.kind() == UnreadableValueException.Kind.ENCODING
                     && warnings.size() < WARNINGS_MAX) {
@@ -219,69 +273,122 @@ public final class IncidentDetector implements HistoryVisitor {
     }
 
     private void deleted(ResourceKey key, KeyEvent change) {
-        var known = Optional.ofNullable(seen.remove(key));
+        Seen known = Objects.requireNonNullElse(seen.remove(key), Seen.NEVER);
         // A deletion has no value. Without an earlier change, only the name shows a controller.
-        if (ObjectRules.isTransient(key)
-                || ObjectRules.service(key)
-                        .map(deleted::get)
-                        .filter(service -> isOpen(service, change))
-                        .isPresent()
-                || known.map(Seen::routine)
-                        .orElseGet(() ->
-                                ObjectRules.isReplica(key)
-                                        && GENERATED
-                                                .matcher(key.resource() + "/" + key.name())
-                                                .matches())) {
+        boolean generated =
+                known.equals(Seen.NEVER)
+                        && ObjectRules.isReplica(key)
+                        && GENERATED.matcher(key.resource() + "/" + key.name()).matches();
+        if (ObjectRules.isTransient(key) || known.routine() || generated) {
             routine++;
-        } else if (ObjectRules.isContainer(key)) {
-            add(key, false, change, change).terminating = false;
-            open.remove(key.name());
-        } else {
-            var began = known.flatMap(Seen::began).orElse(change);
-            deleted.put(key, add(key, known.filter(Seen::owned).isPresent(), began, change));
-            if (ObjectRules.resource(key).equals("services")) {
-                hide(new ResourceKey("", "endpoints", key.namespace(), key.name()));
+            return;
+        }
+        if (!known.terminating()) {
+            Incident ofService = ObjectRules.service(key).map(deleted::get).orElse(null);
+            if (ofService != null && follows(ofService, change)) {
+                // No controller replaces the Endpoints of a Service without a selector.
+                ofService.lastRevision = change.revision();
+                routine++;
+                return;
             }
+            begin(new Deletion(key, change, known.written(), Optional.empty()), known.owners());
+        }
+        end(key, change);
+    }
+
+    private void begin(Deletion deletion, List<String> owners) {
+        ResourceKey key = deletion.key();
+        Incident incident = incidentOf(deletion, owners);
+        incident.deletions.put(key, deletion);
+        incident.names.add(key.name());
+        incident.lastBegan = deletion.began();
+        incident.heartbeatsAtLastBegan = heartbeats;
+        incident.lastRevision = deletion.began().revision();
+        incident.until = deletion.began().notAfter();
+        if (ObjectRules.isContainer(key)) {
+            incident.terminating = true;
+            incident.effective = true;
+        }
+        deleted.put(key, incident);
+    }
+
+    private void end(ResourceKey key, KeyEvent change) {
+        Incident incident = deleted.get(key);
+        if (incident == null) {
+            return;
+        }
+        incident.effective = true;
+        incident.until = change.notAfter();
+        if (ObjectRules.isContainer(key)) {
+            incident.terminating = false;
+            incident.lastRevision = change.revision();
+            open.remove(key.name());
+            deleted.remove(key);
+        } else if (ObjectRules.resource(key).equals("services")) {
+            hide(new ResourceKey("", "endpoints", key.namespace(), key.name()));
         }
     }
 
     /// Counts the last deletion of an object as routine after all.
     private void hide(ResourceKey key) {
         var incident = deleted.remove(key);
-        if (incident != null && incident.objects.remove(key)) {
+        if (incident != null && incident.deletions.remove(key) != null) {
             routine++;
         }
     }
 
-    private static boolean isOpen(@Nullable Incident incident, KeyEvent change) {
-        return incident != null
-                && (incident.terminating
-                        || (!incident.objects.isEmpty()
-                                && !incident.until.plus(PAUSE_MAX).isBefore(change.notBefore())));
+    /// Returns the incident that a deletion continues, or a new one.
+    private Incident incidentOf(Deletion deletion, List<String> owners) {
+        ResourceKey key = deletion.key();
+        String dependents = "dependents in " + key.namespace();
+        Incident definition = key.group().isEmpty() ? null : open.get(key.qualifiedResource());
+        if (definition != null) {
+            open.put(dependents, definition);
+            return definition;
+        }
+        Incident ofOwner = open.get(dependents);
+        if (ofOwner != null
+                && !ObjectRules.isContainer(key)
+                && collects(ofOwner, owners, deletion.began())) {
+            return ofOwner;
+        }
+
+        String group = ObjectRules.isContainer(key) ? key.name() : key.namespace();
+        Incident last = group.isEmpty() ? null : open.get(group);
+        if (last != null
+                && (continues(last, deletion) || collects(last, owners, deletion.began()))) {
+            return last;
+        }
+        var incident = new Incident(deletion.began());
+        incidents.add(incident);
+        open.put(group, incident);
+        return incident;
     }
 
-    private Incident add(ResourceKey key, boolean owned, KeyEvent began, KeyEvent change) {
-        var dependents = "dependents in " + key.namespace();
-        var group = ObjectRules.isContainer(key) ? key.name() : key.namespace();
-        var definition = open.get(key.qualifiedResource());
-        if (!key.group().isEmpty() && definition != null) {
-            group = key.qualifiedResource();
-            open.put(dependents, definition);
-        } else if (owned && !ObjectRules.isContainer(key) && isOpen(open.get(dependents), began)) {
-            group = dependents;
+    /// A command that deletes several objects does not update one of them in between.
+    private boolean continues(Incident incident, Deletion next) {
+        if (incident.terminating) {
+            return true;
         }
-        var incident = group.isEmpty() ? null : open.get(group);
-        if (incident == null || !isOpen(incident, began)) {
-            incident = new Incident(began);
-            incidents.add(incident);
-            open.put(group, incident);
+        return !incident.deletions.isEmpty()
+                && next.written() < incident.lastBegan.revision()
+                && follows(incident, next.began());
+    }
+
+    private boolean follows(Incident incident, KeyEvent next) {
+        KeyEvent last = incident.lastBegan;
+        if (last.timed() && next.timed()) {
+            return !last.notAfter().plus(PAUSE_MAX).isBefore(next.notAfter());
         }
-        if (!(ObjectRules.isContainer(key) && incident.terminating)) {
-            incident.objects.add(key);
-        }
-        incident.first = began.revision() < incident.first.revision() ? began : incident.first;
-        incident.until = change.notAfter();
-        return incident;
+        return !last.notAfter().plus(PAUSE_MAX).isBefore(next.notBefore())
+                && heartbeats - incident.heartbeatsAtLastBegan <= PAUSE_HEARTBEATS_MAX;
+    }
+
+    /// Returns whether the garbage collector deletes an object because an owner is in the incident.
+    private static boolean collects(Incident incident, List<String> owners, KeyEvent change) {
+        return owners.stream().anyMatch(incident.names::contains)
+                && (incident.terminating
+                        || !incident.until.plus(COLLECTION_MAX).isBefore(change.notBefore()));
     }
 
     private static boolean isNamespace(ResourceKey key) {

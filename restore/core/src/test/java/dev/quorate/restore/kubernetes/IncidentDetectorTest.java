@@ -11,7 +11,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.KeyEvent;
+import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.restore.kubernetes.IncidentDetector.Incident;
 
@@ -21,6 +23,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 
 class IncidentDetectorTest {
 
@@ -29,6 +33,7 @@ class IncidentDetectorTest {
     private final IncidentDetector detector = new IncidentDetector(ObjectDecoder.DEFAULT);
     private Instant now = Instant.EPOCH;
     private long revision;
+    private boolean timed = true;
 
     @Test
     void groupsANamespaceFromWhenItBeganToTerminate() {
@@ -40,11 +45,12 @@ class IncidentDetectorTest {
         delete("namespaces/shop");
 
         assertThat(incident().terminating()).isFalse();
-        assertThat(incident().objectsFirst()).isFalse();
+
         assertThat(incident().first().revision()).isEqualTo(began);
         assertThat(incident().objects())
                 .containsExactly(key("namespaces/shop"), key("secrets/shop/db"));
-        assertThat(incident().selection().arguments()).containsExactly("--namespace", "shop");
+        assertThat(reverts())
+                .containsExactly("kube revert -c prod -n shop --deleted --revisions 1-3");
     }
 
     @Test
@@ -53,7 +59,10 @@ class IncidentDetectorTest {
         update("namespaces/shop", TERMINATING);
         delete("namespaces/shop");
 
-        assertThat(incident().objectsFirst()).isTrue();
+        assertThat(reverts())
+                .containsExactly("kube revert -c prod -n shop --deleted --revisions 1-3");
+        assertThat(restores())
+                .containsExactly("kube restore -c prod --namespace shop --to-revision 0");
         assertThat(incident().first().revision()).isEqualTo(began);
     }
 
@@ -66,26 +75,109 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void separatesIncidentsByNamespaceAndByLongPauses() {
+    void separatesIncidentsByNamespaceAndByPauses() {
         delete("secrets/shop/a");
         delete("secrets/lab/a");
-        now = now.plusSeconds(40);
+        now = now.plusSeconds(5);
         delete("secrets/shop/b");
-        now = now.plusSeconds(41);
+        now = now.plusSeconds(6);
         delete("secrets/shop/c");
 
-        assertThat(detector.incidents())
-                .extracting(Incident::selection)
+        assertThat(reverts())
                 .containsExactly(
-                        ObjectSelection.ofNamespace("shop"),
-                        new ObjectSelection("secrets", "lab", "a"),
-                        new ObjectSelection("secrets", "shop", "c"));
+                        "kube revert -c prod -n shop --deleted --revisions 1-3",
+                        "kube revert secrets/a -c prod -n lab --deleted --revisions 2",
+                        "kube revert secrets/c -c prod -n shop --deleted --revisions 4");
+        assertThat(restores())
+                .containsExactly(
+                        "kube restore secrets/a -c prod -n shop --to-revision 0",
+                        "kube restore secrets/b -c prod -n shop --to-revision 2",
+                        "kube restore secrets/a -c prod -n lab --to-revision 1",
+                        "kube restore secrets/c -c prod -n shop --to-revision 3");
+    }
+
+    @Test
+    void separatesAnObjectThatWasUpdatedAfterTheLastDeletion() {
+        delete("secrets/shop/token");
+        update("configmaps/shop/settings", "");
+        delete("configmaps/shop/settings");
+
+        assertThat(reverts())
+                .last()
+                .isEqualTo(
+                        "kube revert configmaps/settings -c prod -n shop --deleted --revisions 3");
+        assertThat(restores())
+                .last()
+                .isEqualTo("kube restore configmaps/settings -c prod -n shop --to-revision 2");
+    }
+
+    @Test
+    void restoresEachObjectFromItsOwnRevisionIfOneHasChanged() {
+        delete("secrets/shop/a");
+        update("configmaps/shop/c", "");
+        delete("secrets/shop/b");
+        delete("configmaps/shop/c");
+
+        assertThat(incident().objects()).hasSize(3);
+        assertThat(restores())
+                .hasSize(3)
+                .endsWith("kube restore configmaps/c -c prod -n shop --to-revision 3");
+    }
+
+    @Test
+    void measuresAPauseWithoutTimesByTheControllerManagersLease() {
+        timed = false;
+        delete("secrets/shop/token");
+        for (int i = 0; i < 4; i++) {
+            update("leases/kube-system/kube-controller-manager", "");
+        }
+        delete("configmaps/shop/a");
+        delete("configmaps/shop/b");
+
+        assertThat(reverts())
+                .last()
+                .isEqualTo("kube revert -c prod -n shop --deleted --revisions 6-7");
+    }
+
+    @Test
+    void theEndOfASlowDeletionDoesNotJoinTheNextOne() {
+        update("pods/shop/bare", TERMINATING);
+        now = now.plusSeconds(30);
+        delete("pods/shop/bare");
+        delete("secrets/shop/db");
+
+        assertThat(reverts())
+                .containsExactly(
+                        "kube revert pods/bare -c prod -n shop --deleted --revisions 1",
+                        "kube revert secrets/db -c prod -n shop --deleted --revisions 3");
+    }
+
+    @Test
+    void excludesAnotherIncidentWithinTheWindow() {
+        delete("secrets/shop/a");
+        update("apiextensions.k8s.io/customresourcedefinitions/gadgets.example.com", TERMINATING);
+        delete("example.com/gadgets/shop/g");
+        delete("secrets/shop/b");
+
+        assertThat(reverts())
+                .first()
+                .isEqualTo(
+                        "kube revert -c prod -n shop --exclude gadgets.example.com/g --deleted"
+                                + " --revisions 1-4");
+    }
+
+    @Test
+    void letsTheRestoreFindABeginningThatIsBeforeTheSearch() {
+        delete("secrets/shop/db");
+        delete("namespaces/shop");
+
+        assertThat(reverts()).containsExactly("kube restore -c prod --namespace shop");
     }
 
     @Test
     void groupsADefinitionWithItsResourcesAndTheirDependents() {
         var definition = "apiextensions.k8s.io/customresourcedefinitions/gadgets.example.com";
-        create("secrets/lab/login", controlledBy("gadget"));
+        create("secrets/lab/login", "ownerReferences: [{name: a}]");
         update(definition, TERMINATING);
         delete("example.com/gadgets/lab/a");
         delete("example.com/gadgets/shop/b");
@@ -93,9 +185,12 @@ class IncidentDetectorTest {
         delete("secrets/lab/login");
 
         assertThat(incident().objects()).hasSize(4);
-        assertThat(incident().selection().arguments())
+        assertThat(reverts())
                 .containsExactly(
-                        "customresourcedefinitions.apiextensions.k8s.io/gadgets.example.com");
+                        "kube revert"
+                            + " customresourcedefinitions.apiextensions.k8s.io/gadgets.example.com"
+                            + " gadgets.example.com secrets -c prod -n lab -n shop --deleted"
+                            + " --revisions 2-6");
     }
 
     @Test
@@ -160,6 +255,8 @@ class IncidentDetectorTest {
         delete("services/" + second + "/shop/web");
 
         assertThat(incident().objects()).containsExactly(key("services/specs/shop/web"));
+        assertThat(reverts())
+                .containsExactly("kube revert -c prod -n shop --deleted --revisions 1-2");
     }
 
     @Test
@@ -191,6 +288,30 @@ class IncidentDetectorTest {
                 .singleElement()
                 .asString()
                 .startsWith("cannot read pods/odd in namespace shop");
+    }
+
+    private List<String> reverts() {
+        return commands(Map.of(LINEAGE, Long.MAX_VALUE));
+    }
+
+    /// Returns the commands for backups without a running cluster.
+    private List<String> restores() {
+        return commands(Map.of());
+    }
+
+    private List<String> commands(Map<LineageId, Long> live) {
+        var commands =
+                new IncidentCommands(
+                        "prod",
+                        detector.incidents(),
+                        HistoryQuery.of(KeyScope.all()),
+                        live,
+                        false,
+                        List.of());
+        return commands.incidents().stream()
+                .flatMap(incident -> commands.undo(incident).steps().stream())
+                .map(step -> step.text().replaceFirst("quorate ", ""))
+                .toList();
     }
 
     private Incident incident() {
@@ -228,7 +349,7 @@ class IncidentDetectorTest {
                         0,
                         now,
                         now,
-                        true));
+                        timed));
         return revision;
     }
 }

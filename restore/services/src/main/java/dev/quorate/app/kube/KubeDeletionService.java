@@ -3,7 +3,6 @@ package dev.quorate.app.kube;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.Remedy;
-import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.HistoryEntry;
@@ -14,13 +13,12 @@ import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.TimelinePart;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ResourceKey;
+import dev.quorate.restore.kubernetes.IncidentCommands;
 import dev.quorate.restore.kubernetes.IncidentDetector;
-import dev.quorate.restore.kubernetes.ObjectSelection;
 
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -41,6 +39,7 @@ public final class KubeDeletionService {
     /// @param objects the deleted objects, without those whose deletion is routine
     /// @param timed false if `time` is only an upper bound
     /// @param revisionBefore the last revision before the first of the changes that were searched
+    /// @param restore one `kube revert`, or one or more `kube restore` commands
     public record Incident(
             String summary,
             List<ResourceKey> objects,
@@ -72,30 +71,18 @@ public final class KubeDeletionService {
             throws IOException, InterruptedException {
         var detector = new IncidentDetector(decoder);
         var newest = keys.read(query.withValues(), detector, progress);
-        var toEnd = query.until().equals(Instant.MAX) && query.lastRevision() == Long.MAX_VALUE;
-        boolean severalLineages = history.all().backups().hasSeveralLineages();
-        var later = new HashSet<ObjectSelection>();
+        var commands =
+                new IncidentCommands(
+                        history.name(),
+                        detector.incidents(),
+                        query,
+                        keys.liveHistory(progress),
+                        history.all().backups().hasSeveralLineages(),
+                        options);
         var items = new ArrayList<Incident>();
-        for (var incident : detector.incidents().reversed()) {
+        for (var incident : commands.incidents()) {
             var first = incident.first();
-            var selection = incident.selection();
-            // Without a target, the restore also finds a beginning that is before the searched
-            // range.
-            var latest =
-                    incident.wholeNamespace()
-                            && later.add(selection)
-                            && toEnd
-                            && !incident.objectsFirst();
-            Remedy restore =
-                    Subcommand.KUBE_RESTORE.on(history.name()).withAll(selection.arguments());
-            if (!latest) {
-                restore =
-                        restore.with(
-                                "--to-revision",
-                                (severalLineages ? first.lineage() + "@" : "")
-                                        + (first.revision() - 1));
-            }
-            items.addFirst(
+            items.add(
                     new Incident(
                             summary(incident),
                             incident.objects(),
@@ -103,7 +90,7 @@ public final class KubeDeletionService {
                             first.timed(),
                             first.lineage(),
                             first.revision() - 1,
-                            restore.withAll(options)));
+                            commands.undo(incident)));
         }
         return new Incidents(
                 items,
@@ -118,7 +105,7 @@ public final class KubeDeletionService {
         var objects = incident.objects();
         if (incident.wholeNamespace()) {
             return "namespace "
-                    + Text.printable(incident.selection().name())
+                    + Text.printable(incident.container().orElseThrow().key().name())
                     + (incident.terminating() ? " (terminating)" : "");
         }
         var resources =
@@ -127,8 +114,8 @@ public final class KubeDeletionService {
                         .distinct()
                         .sorted()
                         .collect(Collectors.joining(", "));
-        return incident.selection().names(objects.getFirst())
+        return objects.size() == 1 || incident.container().isPresent()
                 ? objects.getFirst().text()
-                : Text.printable(resources + " in namespace " + incident.selection().name());
+                : Text.printable(resources + " in namespace " + objects.getFirst().namespace());
     }
 }
