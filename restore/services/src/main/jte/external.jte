@@ -34,7 +34,7 @@ journalctl -u ${owner.unit().get()} -n 50
 
 @template.replaceMember(name, owner)
 
-@template.dataDeleted(book)
+@template.dataDeleted(book = book, kubernetes = owner.installation() == KUBEADM)
 
 @if(owner.installation() == KUBEADM || owner.installation().usesSystemd())
 @template.rollBack(book)

@@ -91,7 +91,7 @@ class KubeRestoreIT {
                 .asString()
                 .matches("\\S+ +9 +\\d+ +namespace shop");
         assertThat(RemedyJson.text(incident("namespace shop").path("restore")))
-                .isEqualTo("quorate kube restore -c prod --namespace shop");
+                .matches("quorate kube revert -c prod -n shop --deleted --revisions \\d+-\\d+");
 
         var found =
                 quorate.succeed(
@@ -187,11 +187,12 @@ class KubeRestoreIT {
                                         .description()
                                         .contains("namespace spike (502 objects)"));
 
+        assertThat(plan.commands().getFirst().command().text()).endsWith(" --dry-run");
         assertThat(plan.commands().getLast().command().text()).endsWith("--local 1");
         assertThat(plan.commands())
                 .noneMatch(each -> each.command().text().contains("restore keys"));
         assertThat(run(plan.commands().getFirst().command().text()).expect(0).out())
-                .contains("Created 502 objects");
+                .contains("Reverted 502 objects");
     }
 
     @Test
@@ -261,11 +262,9 @@ class KubeRestoreIT {
 
         var restored = run(RemedyJson.text(incident("namespace data").path("restore"))).expect(3);
 
-        assertThat(restored.out())
-                .containsPattern("Not as in the backup: .*persistentvolumeclaims/lost");
+        assertThat(restored.out()).containsPattern("skip +data +pods/done +finished");
         assertThat(restored.err())
-                .contains("persistentvolumeclaims/lost: starts empty")
-                .containsPattern("skip +data +pods/done +finished");
+                .contains("persistentvolumeclaims/lost in namespace data: starts empty");
         await(
                 "the binding",
                 () -> get("data", "pvc/retained").at("/status/phase").asString(),
@@ -580,6 +579,42 @@ class KubeRestoreIT {
         assertThat(get("managers", "configmap/client").path("data")).hasToString("{\"a\":\"new\"}");
         assertThat(get("managers", "configmap/interrupted").path("data"))
                 .hasToString("{\"a\":\"new\",\"b\":\"team\"}");
+    }
+
+    @Test
+    void suggestsTheLastContentAndLeavesAnEarlierDeletionAlone() throws Exception {
+        create(
+                "leak",
+                """
+                {apiVersion: v1, kind: Secret, metadata: {name: token}}
+                {apiVersion: v1, kind: ConfigMap, metadata: {name: settings}, data: {color: old}}
+                """);
+        var start = Instant.now();
+        plane.kubectl("delete", "-n", "leak", "secret/token");
+        plane.kubectl(
+                "patch",
+                "-n",
+                "leak",
+                "configmap/settings",
+                "-p",
+                "{\"data\": {\"color\": \"new\"}}");
+        delete("-n", "leak", "configmap/settings");
+        var typed =
+                TestServices.system(quorate.environment(), InstantSource.system())
+                        .activity(AgeIdentities.NONE)
+                        .planRevert(
+                                "prod",
+                                start.minusSeconds(1),
+                                Instant.now(),
+                                "/registry/configmaps/leak/");
+
+        run(RemedyJson.text(incident("configmaps/settings in namespace leak").path("restore")))
+                .expect(0);
+
+        assertThat(get("leak", "configmap/settings").at("/data/color").asString()).isEqualTo("new");
+        assertThat(get("leak", "secrets").path("items")).isEmpty();
+        assertThat(typed.commands().getFirst().command().text())
+                .matches("quorate kube revert configmaps -c prod -n leak --since .* --dry-run");
     }
 
     @Test
@@ -983,11 +1018,16 @@ class KubeRestoreIT {
                 "{\"status\": " + status + "}");
     }
 
-    /// Runs a command that Quorate suggested.
+    /// Runs a revert that Quorate suggested, and lets it write.
     private static CommandRun run(String suggested) {
-        assertThat(suggested).startsWith("quorate kube restore ").contains(" -c prod");
-        String arguments = suggested.replace("quorate kube restore ", "").replace("-c prod", "");
-        return restore((arguments + " --yes").strip().split(" +"));
+        assertThat(suggested).startsWith("quorate kube revert ");
+        String command =
+                "%s --yes --kubeconfig %s --encryption-config %s"
+                        .formatted(
+                                suggested.replaceFirst("quorate ", "").replace(" --dry-run", ""),
+                                plane.kubeconfig(),
+                                plane.encryptionConfig());
+        return quorate.run(command.split(" "));
     }
 
     /// Runs a command as a process, and returns the classes of fabric8 that it has loaded.

@@ -111,11 +111,6 @@ public record DeletionBurst(
                 revert);
     }
 
-    /// Returns whether the prefix covers keys that an API server uses.
-    public boolean overlapsKubernetes() {
-        return prefix.matches("/?|/(registry|kubernetes\\.io|openshift\\.io)/.*");
-    }
-
     public Duration duration() {
         return Duration.between(from, until);
     }

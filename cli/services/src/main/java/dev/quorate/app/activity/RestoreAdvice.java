@@ -61,7 +61,9 @@ public record RestoreAdvice(
         /// Returns whether the command undoes an accident and keeps all other changes.
         public boolean isUndo() {
             RemedyStep first = command.steps().getFirst();
-            return first.runs(Subcommand.REVERT) || first.runs(Subcommand.KUBE_RESTORE);
+            return first.runs(Subcommand.REVERT)
+                    || first.runs(Subcommand.KUBE_REVERT)
+                    || first.runs(Subcommand.KUBE_RESTORE);
         }
     }
 

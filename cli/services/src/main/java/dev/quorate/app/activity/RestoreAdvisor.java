@@ -7,6 +7,7 @@ import dev.quorate.NeededKey;
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
 import dev.quorate.Remedy;
+import dev.quorate.RemedyStep;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.activity.MinuteFile.Minute;
@@ -32,6 +33,7 @@ import dev.quorate.backup.inspect.TimelinePart;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.release.Machine;
+import dev.quorate.restore.kubernetes.revert.ObjectScope;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.revert.RevertWindow;
 
@@ -54,6 +56,10 @@ final class RestoreAdvisor {
     private static final String PREVIEW =
             "Count the changes by prefix. To revert some, narrow the prefix and remove --dry-run";
 
+    private static final String PREVIEW_OBJECTS =
+            "Show the changes to Kubernetes objects and their writers. To revert some, narrow the"
+                    + " selection and remove --dry-run";
+
     private static final String NO_COUNTS =
             "The daemon has no identity for these encrypted backups, so it cannot read the changes."
                     + " The plan of the command shows the counts.";
@@ -69,6 +75,7 @@ final class RestoreAdvisor {
 
     private final Cluster cluster;
     private final boolean lacksIdentity;
+    private final boolean kubeadm;
     private final NeededKey key;
     private final List<Command> commands = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
@@ -91,6 +98,7 @@ final class RestoreAdvisor {
         this.history = history;
         this.kubeDeletions = kubeDeletions;
         this.cluster = cluster;
+        this.kubeadm = cluster.spec().isKubeadm();
         this.lacksIdentity =
                 !cluster.recipients().isEmpty()
                         && !DaemonRecipients.of(identities).canRead(cluster.recipients());
@@ -151,6 +159,11 @@ final class RestoreAdvisor {
     /// Adds the command without counts if only the daemon is unable to read the changes.
     private void addRevert(ChangeSelection selection, RevertWindow window)
             throws IOException, InterruptedException {
+        Optional<ObjectScope> objects = knownObjects(selection);
+        if (objects.isPresent()) {
+            addObjects(objects.get(), window);
+            return;
+        }
         if (lacksIdentity) {
             addUncounted(selection, window, NO_COUNTS);
             return;
@@ -158,7 +171,11 @@ final class RestoreAdvisor {
         try {
             addCounted(selection, window);
         } catch (OperatorException refused) {
-            if (needsIdentity(refused)) {
+            Optional<ObjectScope> overlap = ObjectKeys.overlap(selection.keys());
+            // The values have shown that an API server wrote the keys.
+            if (overlap.isPresent() && runsKubeRevert(refused.remedy())) {
+                addObjects(overlap.get(), window);
+            } else if (needsIdentity(refused)) {
                 addUncounted(selection, window, NO_COUNTS);
             } else if (refused.code() == ErrorCode.TOO_MANY_KEYS) {
                 addUncounted(
@@ -169,6 +186,38 @@ final class RestoreAdvisor {
             } else {
                 throw refused;
             }
+        }
+    }
+
+    /// Returns the Kubernetes objects of a selection, if that is known without the values. Other
+    /// programs also use `/registry`, so the key counts only if the values cannot be read.
+    private Optional<ObjectScope> knownObjects(ChangeSelection selection) {
+        if (kubeadm) {
+            return ObjectKeys.overlap(selection.keys());
+        }
+        return lacksIdentity ? ObjectKeys.scope(selection.keys()) : Optional.empty();
+    }
+
+    private static boolean runsKubeRevert(Remedy remedy) {
+        return remedy.steps().stream().anyMatch(step -> step.runs(Subcommand.KUBE_REVERT));
+    }
+
+    private void addObjects(ObjectScope scope, RevertWindow window) {
+        Command preview = command(PREVIEW_OBJECTS, reverts.objects(scope, window));
+        if (!commands.contains(preview)) {
+            commands.add(preview);
+        }
+    }
+
+    /// Adds a dry run for all keys in whole minutes, without reading the backups.
+    private void addPreview(ChangeSelection all, Minute first, Minute last) {
+        RevertWindow window = RevertAdvisor.minutes(first, last, now());
+        if (!kubeadm) {
+            commands.add(command(PREVIEW, reverts.uncounted(all, window).with("--dry-run")));
+        } else if (all.deletionsOnly()) {
+            addObjects(ObjectScope.deleted(List.of(), List.of(), List.of()), window);
+        } else {
+            addObjects(ObjectScope.of(List.of(), List.of()), window);
         }
     }
 
@@ -216,14 +265,7 @@ final class RestoreAdvisor {
             notes.add(
                     "No writes stand out from the steady rate in the %s of this minute."
                             .formatted(Text.count(spike.peak().puts(), "put")));
-            commands.add(
-                    command(
-                            PREVIEW,
-                            reverts.preview(
-                                    ChangeSelection.of(KeyScope.all()),
-                                    spike.peak(),
-                                    spike.peak(),
-                                    now())));
+            addPreview(ChangeSelection.of(KeyScope.all()), spike.peak(), spike.peak());
         } else {
             notes.add(
                     "The prefix and the revisions are those that stand out from the steady rate."
@@ -262,7 +304,7 @@ final class RestoreAdvisor {
     /// The prefix is unknown, so the command must not write anything as it is printed.
     private void addUnreadable(ChangeSelection all, MinuteSpike spike) {
         notes.add(NO_COUNTS + " The restore plan is for a revision shortly before the spike.");
-        commands.add(command(PREVIEW, reverts.preview(all, spike.first(), spike.last(), now())));
+        addPreview(all, spike.first(), spike.last());
     }
 
     private Instant now() {
@@ -377,20 +419,7 @@ final class RestoreAdvisor {
                                         && MinuteFile.number(incident.time()) >= first.number() - 1)
                         .sorted(Comparator.comparingInt(incident -> -incident.objects().size()))
                         .toList();
-        commands.addAll(
-                0,
-                incidents.stream()
-                        .limit(BURSTS_MAX)
-                        .map(incident ->
-                                command(
-                                        "Re-create %s (%s) through the Kubernetes API server"
-                                                .formatted(
-                                                        incident.summary(),
-                                                        Text.count(
-                                                                incident.objects().size(),
-                                                                "object")),
-                                        incident.restore()))
-                        .toList());
+        commands.addAll(0, incidents.stream().limit(BURSTS_MAX).map(this::recreate).toList());
         if (incidents.stream()
                 .flatMap(each -> each.objects().stream())
                 .anyMatch(key -> key.resource().equals("secrets"))) {
@@ -408,6 +437,20 @@ final class RestoreAdvisor {
                 .mapToLong(KubeDeletionService.Incident::revisionBefore)
                 .min()
                 .orElse(Long.MAX_VALUE);
+    }
+
+    private Command recreate(KubeDeletionService.Incident incident) {
+        List<RemedyStep> dryRuns =
+                incident.restore().steps().stream()
+                        .flatMap(step ->
+                                new Remedy(List.of(step)).with("--dry-run").steps().stream())
+                        .toList();
+        return command(
+                "Re-create %s (%s) through the Kubernetes API server. Check the plan, then remove --dry-run"
+                        .formatted(
+                                incident.summary(),
+                                Text.count(incident.objects().size(), "object")),
+                new Remedy(dryRuns));
     }
 
     private void addUndoCommand(DeletionBurst burst) {

@@ -4,6 +4,7 @@ import static dev.quorate.app.ProgressListener.NONE;
 
 import dev.quorate.KeyText;
 import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.activity.MinuteFile.Minute;
 import dev.quorate.app.activity.RestoreAdvice.Changes;
 import dev.quorate.app.activity.RestoreAdvice.Command;
@@ -17,6 +18,7 @@ import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.Timeline.LineageHistory;
 import dev.quorate.backup.inspect.TimelinePart;
+import dev.quorate.restore.kubernetes.revert.ObjectScope;
 import dev.quorate.restore.revert.RevertCommands;
 import dev.quorate.restore.revert.RevertWindow;
 
@@ -27,7 +29,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/// Builds the `revert` commands of a [RestoreAdvice] for a spike of puts or a range of time.
+/// Builds the `revert` and `kube revert` commands of a [RestoreAdvice] for a spike of puts or a
+/// range of time.
 final class RevertAdvisor {
     private final String cluster;
     private final KeyHistoryService history;
@@ -71,11 +74,20 @@ final class RevertAdvisor {
         return RevertCommands.of(cluster, selection).revert().withAll(window.arguments());
     }
 
-    /// Returns a dry run for whole minutes, without reading the backups.
-    Remedy preview(ChangeSelection selection, Minute first, Minute last, Instant now) {
+    /// Returns the whole minutes of a spike.
+    static RevertWindow minutes(Minute first, Minute last, Instant now) {
         Instant end = MinuteFile.startOf(last.number() + 1);
-        var window = new RevertWindow.Times(first.start(), end.isAfter(now) ? now : end);
-        return uncounted(selection, window).with("--dry-run");
+        return new RevertWindow.Times(first.start(), end.isAfter(now) ? now : end);
+    }
+
+    /// Returns a dry run for Kubernetes objects. Its plan needs the API server, so it has no
+    /// counts.
+    Remedy objects(ObjectScope scope, RevertWindow window) {
+        return Subcommand.KUBE_REVERT
+                .on(cluster)
+                .withAll(scope.arguments())
+                .withAll(window.arguments())
+                .with("--dry-run");
     }
 
     /// Returns the bursts that stand out in a spike of puts, largest first.

@@ -16,9 +16,6 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.release.Machine;
-import dev.quorate.manager.spec.AdoptedAccess;
-import dev.quorate.manager.spec.AdoptedSpec;
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
@@ -119,15 +116,6 @@ public final class MassDeletionAlerts {
                 Subcommand.BACKUP_LOG
                         .on(state.name())
                         .with("--deleted", "", "--from-revision", spike.firstRevision());
-        Remedy revert =
-                Subcommand.REVERT
-                        .on(state.name())
-                        .with(
-                                "--deleted",
-                                "",
-                                "--revisions",
-                                spike.firstRevision() + "-" + spike.lastRevision(),
-                                "--dry-run");
         try (Cluster cluster = opener.open()) {
             NeededKey key = DaemonRecipients.adviceFor(state, cluster.recipients());
             RemedyRenderer remedies = Machine.current().remedies().withKey(key);
@@ -136,19 +124,16 @@ public final class MassDeletionAlerts {
             lines.add(
                     "It shows each burst of deletions, and the command that undoes it. No action is"
                             + " needed if the deletion was intended.");
-            // A revert refuses Kubernetes objects.
-            if (!isKubeadm(cluster.spec())) {
-                lines.add(
-                        "To preview the undo of all deletions up to the end of that minute,"
-                                + " including intended ones:");
-                lines.add(remedies.render(revert).text());
-            }
+            lines.add(
+                    "To preview the undo of all deletions up to the end of that minute,"
+                            + " including intended ones:");
+            Remedy revert =
+                    cluster.spec().isKubeadm()
+                            ? Subcommand.KUBE_REVERT.on(state.name()).with("--deleted")
+                            : Subcommand.REVERT.on(state.name()).with("--deleted", "");
+            String revisions = spike.firstRevision() + "-" + spike.lastRevision();
+            lines.add(remedies.render(revert.with("--revisions", revisions, "--dry-run")).text());
             return String.join("\n", lines);
         }
-    }
-
-    private static boolean isKubeadm(ClusterSpec spec) {
-        return spec instanceof AdoptedSpec adopted
-                && adopted.access().installation() == AdoptedAccess.InstallationKind.KUBEADM;
     }
 }

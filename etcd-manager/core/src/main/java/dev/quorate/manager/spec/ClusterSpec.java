@@ -294,4 +294,10 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
     default boolean isStatefulSet() {
         return this instanceof AdoptedSpec adopted && adopted.access().statefulSet().isPresent();
     }
+
+    /// Returns whether this is the etcd of a kubeadm control plane.
+    default boolean isKubeadm() {
+        return this instanceof AdoptedSpec adopted
+                && adopted.access().installation() == AdoptedAccess.InstallationKind.KUBEADM;
+    }
 }
