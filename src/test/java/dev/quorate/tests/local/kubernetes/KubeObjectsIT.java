@@ -43,11 +43,15 @@ class KubeObjectsIT {
             "colon": "a:", "text": "a\\u0085b \\u2028 \\u00e9\\t\\u001b", "script": "#!/bin/sh\\n  echo \\n", "zz": "ends with\\nblank lines\\n\\n\\n"}\
             """;
 
+    /// The first 20 lines of a long value, as in a JSON string.
+    private static final String CONF = "# a comment\\n".repeat(20);
+
     @RegisterExtension private static final Quorate quorate = Quorate.forTheClass();
 
     @TempDir private static Path directory;
     private static ControlPlane plane;
     private static String beforeChanges;
+    private static String afterChanges;
 
     @BeforeAll
     static void start() throws Exception {
@@ -80,6 +84,7 @@ class KubeObjectsIT {
                 {apiVersion: v1, kind: Service, metadata: {name: web, labels: {app: web}}, spec: {selector: {app: web}, ports: [{port: 80}]}}
                 {apiVersion: v1, kind: ConfigMap, metadata: {name: settings}, data: %s, binaryData: {empty.bin: '', a.bin: AP8=}}
                 {apiVersion: v1, kind: ConfigMap, metadata: {name: old}}
+                {apiVersion: v1, kind: ConfigMap, metadata: {name: app}, data: {app.conf: "%3$sworkers=4", mode: fast, debug: "off"}}
                 {apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {password: hunter2-first}}
                 {apiVersion: v1, kind: PodTemplate, metadata: {name: aesgcm}, template: {spec: %1$s}}
                 {apiVersion: v1, kind: LimitRange, metadata: {name: secretbox}, spec: {limits: [{type: Container, max: {memory: 1Gi}}]}}
@@ -87,7 +92,7 @@ class KubeObjectsIT {
                 {apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {name: reader}, roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: reader}, subjects: [{kind: ServiceAccount, name: default}]}
                 {apiVersion: example.com/v1, kind: Widget, metadata: {name: gear}, spec: {teeth: 12, ratio: 1.5, serial: 9007199254740993}}
                 """
-                        .formatted(POD, SETTINGS));
+                        .formatted(POD, SETTINGS, CONF));
         plane.kubectl("rollout", "status", "-n", "shop", "deployment/web", "--timeout=2m");
         beforeChanges = Long.toString(prod.put("marker", ""));
         apply(
@@ -95,11 +100,14 @@ class KubeObjectsIT {
                         + " hunter2-second}}");
         plane.kubectl("set", "image", "-n", "shop", "deployment/web", "main=localhost/web:2");
         plane.kubectl("delete", "-n", "shop", "configmap/old");
+        patchApp("pipeline", "\"app.conf\": \"%sworkers=0\", \"mode\": null".formatted(CONF));
+        patchApp("team", "\"debug\": \"on\"");
+        patchApp("cleanup", "\"debug\": null");
         plane.kubectl("rollout", "status", "-n", "shop", "deployment/web", "--timeout=2m");
-        var last = Long.toString(prod.put("marker", ""));
+        afterChanges = Long.toString(prod.put("marker", ""));
         AdoptedEtcd.await(
                 "the archive",
-                () -> kube("list", "ns", "--to-revision", last).exitCode(),
+                () -> kube("list", "ns", "--to-revision", afterChanges).exitCode(),
                 code -> code == 0);
     }
 
@@ -216,16 +224,107 @@ class KubeObjectsIT {
                                 .findValuesAsString("op"))
                 .containsExactly("create", "delete");
         var image =
-                "spec.template.spec.containers[0].image: \"localhost/web:1\" ->"
+                "spec.template.spec.containers[name=main].image: \"localhost/web:1\" ->"
                         + " \"localhost/web:2\"";
         assertThat(kube("history", "deploy/web").expect(0).out()).contains(image);
         assertThat(kube("diff", "-n", "shop", "--from-revision", beforeChanges).expect(0).out())
                 .contains(
                         image,
                         "delete  configmaps/old",
-                        "create  replicasets/web-",
-                        "update  secrets/db")
-                .doesNotContain("services/web");
+                        "update  deployments/web in namespace shop, by kubectl-set",
+                        "update  secrets/db",
+                        "that controllers make")
+                .doesNotContain(
+                        "services/web", "replicasets/", "deployment.kubernetes.io/revision");
+        assertThat(
+                        kube("diff", "-n", "shop", "--from-revision", beforeChanges, "--all-fields")
+                                .expect(0)
+                                .out())
+                .contains(image, "create  replicasets/web-", "status.observedGeneration");
+    }
+
+    @Test
+    void takesWritersFromTheRevisionsBetweenTwoPoints() {
+        CommandRun diff = kube("diff", "cm/app", "--revisions", window()).expect(0);
+
+        // Only the revision tells who removed "mode". The patch that removed "debug" set nothing.
+        assertThat(diff.out().lines().map(String::strip))
+                .containsExactlyInAnyOrder(
+                        "update  configmaps/app in namespace shop, by pipeline, team",
+                        "data[\"app.conf\"], line 21: \"workers=4\" -> \"workers=0\"  (by"
+                                + " pipeline)",
+                        "data.debug: \"off\" -> (none)  (no writer)",
+                        "data.mode: \"fast\" -> (none)  (by pipeline)");
+    }
+
+    @Test
+    void comparesTheFirstChangeOfAWindowWithTheVersionBeforeIt() {
+        JsonNode history =
+                kube("history", "cm/app", "--revisions", window(), "-o", "json").expect(0).json();
+        String time = history.at("/items/0/time").asString();
+
+        assertThat(history.at("/items/0/writer").asString()).isEqualTo("pipeline");
+        assertThat(history.at("/items/0/changes").findValuesAsString("path"))
+                .containsExactly("data[\"app.conf\"]", "data.mode");
+        assertThat(kube("history", "cm/app", "--since", time).expect(0).out())
+                .contains("line 21")
+                .doesNotContain("no readable version");
+        assertThat(kube("diff", "cm/app", "--since", time, "--until", "now").expect(0).out())
+                .contains("line 21");
+    }
+
+    @Test
+    void countsTheUpdatesOfControllers() {
+        assertThat(kube("history", "deploy/web").expect(0).out())
+                .contains("kubectl-set", "that controllers make")
+                .doesNotContain("deployment.kubernetes.io/revision");
+        assertThat(kube("history", "deploy/web", "--all-fields").expect(0).out())
+                .contains("status.observedGeneration")
+                .doesNotContain("that controllers make");
+    }
+
+    @Test
+    void showsAControlledObjectThatIsNamed() {
+        JsonNode created =
+                kube(
+                                "diff",
+                                "rs",
+                                "-n",
+                                "shop",
+                                "--revisions",
+                                window(),
+                                "--all-fields",
+                                "-o",
+                                "json")
+                        .expect(0)
+                        .json();
+        String name =
+                created.path("items")
+                        .valueStream()
+                        .filter(item -> item.path("op").asString().equals("create"))
+                        .findFirst()
+                        .orElseThrow()
+                        .path("name")
+                        .asString();
+
+        assertThat(kube("diff", "rs/" + name, "--revisions", window()).expect(0).out())
+                .contains("create  replicasets/" + name);
+    }
+
+    private static String window() {
+        return (Long.parseLong(beforeChanges) + 1) + "-" + afterChanges;
+    }
+
+    private static void patchApp(String manager, String data) throws Exception {
+        plane.kubectl(
+                "patch",
+                "-n",
+                "shop",
+                "cm/app",
+                "--type=merge",
+                "--field-manager=" + manager,
+                "-p",
+                "{\"data\": {" + data + "}}");
     }
 
     private static void apply(String lines) throws Exception {

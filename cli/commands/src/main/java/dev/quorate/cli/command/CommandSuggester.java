@@ -95,11 +95,13 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
         List<String> words = wordsWithout(REPLACED.contains(name) ? Set.of(name) : Set.of());
         // A command has one target.
         if (name.equals("--to-revision")) {
-            words = wordsWithout(Set.of("--to-time", "--before-delete", "--deleted-before"));
+            words =
+                    wordsWithout(
+                            Set.of("--to-time", "--until", "--before-delete", "--deleted-before"));
             words.remove("--latest");
         }
         if (name.equals("--from-revision")) {
-            words = wordsWithout(Set.of("--from-time"));
+            words = wordsWithout(Set.of("--from-time", "--since"));
         }
         // One reason covers all overrides.
         int reason = added.indexOf("--reason");

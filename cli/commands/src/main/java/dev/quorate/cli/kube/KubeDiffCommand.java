@@ -1,9 +1,20 @@
 package dev.quorate.cli.kube;
 
+import dev.quorate.Remedy;
+import dev.quorate.RemedyStep;
+import dev.quorate.Text;
+import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.TrustedHistory;
+import dev.quorate.app.kube.ChangeReport;
+import dev.quorate.app.kube.ChangeReport.Difference;
+import dev.quorate.app.kube.ChangeReport.WrittenField;
+import dev.quorate.app.kube.ObjectDiffService;
+import dev.quorate.app.kube.ObjectQuery;
 import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.RevisionsOption;
 import dev.quorate.cli.option.TargetOptions;
 import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.revert.RevertWindow;
 
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +26,9 @@ import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Optional;
 
 /// Implements `quorate kube diff`.
@@ -22,12 +36,13 @@ import java.util.Optional;
         name = "diff",
         description = {
             "Compare Kubernetes objects between two points",
-            "Lists the objects that were created, updated or deleted between a --from option and"
-                + " the target, which is the latest restorable point by default. Exits with code 3"
-                + " if a changed value is unreadable or has unknown fields."
+            "Lists the objects that were created, updated or deleted in a window, or between a"
+                    + " --from option and the target, with their writers. The end is the latest"
+                    + " restorable point by default. The work of controllers is only counted. Exits"
+                    + " with code 3 if a changed value is unreadable or has unknown fields."
         },
         footer = {
-            "  quorate kube diff cm,secret -c prod -n shop --from-time now-1h",
+            "  quorate kube diff cm,secret -c prod -n shop --since now-20m --until now-15m",
             "  quorate kube diff deployment/web -c prod -n shop --from-revision 5120 --to-revision"
                     + " 5300",
             "  quorate kube diff --from-file monday.db --against-file tuesday.db"
@@ -49,6 +64,22 @@ public final class KubeDiffCommand extends ObjectCommand {
     private @Nullable RestoreTarget first;
 
     static final class Start {
+        @Option(
+                names = "--since",
+                paramLabel = "TIME",
+                description =
+                        "Start of the window, with a time zone: '2026-01-02 03:04 UTC' or now-15m.")
+        private @Nullable String since;
+
+        @Option(
+                names = "--revisions",
+                paramLabel = "FIRST-LAST",
+                converter = RevisionsOption.class,
+                description =
+                        "The window as revisions, both included. One revision and"
+                                + " LINEAGE@FIRST-LAST are valid too.")
+        private RevertWindow.@Nullable Revisions revisions;
+
         @Option(
                 names = "--from-revision",
                 paramLabel = "R",
@@ -75,6 +106,9 @@ public final class KubeDiffCommand extends ObjectCommand {
     }
 
     static final class End extends TargetOptions {
+        @Option(names = "--until", paramLabel = "TIME", description = "End of the window, or now.")
+        private @Nullable String until;
+
         @Option(
                 names = "--against-file",
                 paramLabel = "FILE",
@@ -84,85 +118,152 @@ public final class KubeDiffCommand extends ObjectCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var service = service(objects, fields.presenter());
-        var later = end();
-        RestoreTarget earlier = start();
+        ObjectQuery query = query(objects, fields.presenter());
+        Instant now = services().clock().instant();
+        RestoreTarget later = end(now);
+        RestoreTarget earlier = start(now);
         first = earlier;
+        requireOrderedWindow(earlier, later);
         if (earlier instanceof RestoreTarget.File && later instanceof RestoreTarget.File) {
             givenOptions().refuseBackupOptions();
         }
-        var report =
+        ChangeReport<Difference> report =
                 earlier instanceof RestoreTarget.File || later instanceof RestoreTarget.File
-                        ? withKeys(
-                                earlier,
-                                "From",
-                                from ->
-                                        withKeys(
-                                                later,
-                                                "To",
-                                                to -> withSavedKeys(service).diff(from, to)))
-                        : withScope(
-                                null,
-                                scope -> {
-                                    TrustedHistory stored =
-                                            services().openHistory(scope, terminal());
-                                    // Both points may need the same snapshot.
-                                    try (var _ = scope.repository().reader().reuse().open()) {
-                                        return withKeys(
-                                                stored,
-                                                earlier,
-                                                "From",
-                                                from ->
-                                                        withKeys(
-                                                                stored,
-                                                                later,
-                                                                "To",
-                                                                to ->
-                                                                        withSavedKeys(service)
-                                                                                .diff(from, to)));
-                                    }
-                                });
-        terminal()
-                .print(
-                        report,
-                        output.format,
-                        _ -> {
-                            for (var item : report.items()) {
-                                terminal().data(item.op() + "  " + item.key().text());
-                                ObjectView.lines(item.changes(), output.format)
-                                        .forEach(line -> terminal().data("          " + line));
-                            }
-                            if (report.items().isEmpty()) {
-                                terminal().data("No differences found.");
-                            }
-                        });
-        return finish(report);
+                        ? compareWithFile(query, earlier, later)
+                        : withScope(null, scope -> compareInBackups(scope, query, earlier, later));
+        terminal().print(report, output.format, this::print);
+        return finish(report.warnings());
+    }
+
+    private ChangeReport<Difference> compareWithFile(
+            ObjectQuery query, RestoreTarget earlier, RestoreTarget later)
+            throws IOException, InterruptedException {
+        return withKeys(
+                earlier,
+                "From",
+                from ->
+                        withKeys(
+                                later,
+                                "To",
+                                to -> services().objectDiffs(withSavedKeys(query)).diff(from, to)));
+    }
+
+    private ChangeReport<Difference> compareInBackups(
+            BackupScope scope, ObjectQuery query, RestoreTarget earlier, RestoreTarget later)
+            throws IOException, InterruptedException {
+        TrustedHistory stored = services().openHistory(scope, terminal());
+        ObjectDiffService service = services().objectDiffs(withSavedKeys(query));
+        // Both points may need the same snapshot.
+        try (var _ = scope.repository().reader().reuse().open()) {
+            return withPoint(
+                    stored,
+                    earlier,
+                    "From",
+                    from ->
+                            withPoint(
+                                    stored,
+                                    later,
+                                    "To",
+                                    to -> service.diff(stored, from, to, terminal())));
+        }
+    }
+
+    private void print(ChangeReport<Difference> report) {
+        for (Difference item : report.items()) {
+            String writers =
+                    item.writers().isEmpty() ? "" : ", by " + String.join(", ", item.writers());
+            terminal().data(Text.printable(item.op() + "  " + item.key().text() + writers));
+            for (WrittenField field : item.changes()) {
+                for (String line : ObjectView.lines(List.of(field.change()), output.format)) {
+                    terminal().data("          " + line + writerRemark(item, field));
+                }
+            }
+        }
+        if (report.items().isEmpty()) {
+            terminal().data("No differences found.");
+        }
+        printLeftOut(report);
+    }
+
+    /// Names the writer of a field, unless the object's line has already done so.
+    private static String writerRemark(Difference object, WrittenField field) {
+        if (object.writers().equals(field.writer().stream().toList())) {
+            return "";
+        }
+        return field.writer()
+                .map(name -> "  (by " + Text.printable(name) + ")")
+                .orElse("  (no writer)");
     }
 
     @Override
-    String revisionOption(RestoreTarget target) {
-        return target.equals(first) ? "--from-revision" : "--to-revision";
+    Remedy remedyFor(RestoreTarget target, Remedy remedy) {
+        Remedy renamed =
+                target.equals(first) ? remedy.renaming("--to-revision", "--from-revision") : remedy;
+        // One option names both ends, so the command cannot be repeated with one of them replaced.
+        return start.revisions == null
+                ? renamed
+                : renamed.without(step -> step.kind() == RemedyStep.Kind.REPEAT);
     }
 
-    private RestoreTarget start() {
+    private void requireOrderedWindow(RestoreTarget earlier, RestoreTarget later) {
+        if (start.since != null
+                && earlier instanceof RestoreTarget.Time(Instant since, _)
+                && later instanceof RestoreTarget.Time(Instant until, _)
+                && until.isBefore(since)) {
+            throw usageError(
+                    "the window ends at %s, before --since %s"
+                            .formatted(Text.time(until), start.since));
+        }
+    }
+
+    /// As in a revert, a change at exactly either end of a window is inside it.
+    private RestoreTarget start(Instant now) {
+        if (start.revisions != null) {
+            // Revision 1 is the empty cluster.
+            return new RestoreTarget.Revision(
+                    Math.max(1, start.revisions.first() - 1), start.revisions.lineage());
+        }
+        if (start.since != null) {
+            Instant since = TargetOptions.time("--since", start.since, now, spec.commandLine());
+            return new RestoreTarget.Time(since.minusNanos(1), start.since);
+        }
         if (start.revision != null) {
             return TargetOptions.revision("--from-revision", start.revision, spec.commandLine());
         }
         if (start.time != null) {
-            return TargetOptions.timed(
-                    "--from-time", start.time, services().clock().instant(), spec.commandLine());
+            return TargetOptions.timed("--from-time", start.time, now, spec.commandLine());
         }
         return start.file != null
                 ? new RestoreTarget.File(start.file)
                 : new RestoreTarget.Snapshot(start.backup);
     }
 
-    private RestoreTarget end() {
+    private RestoreTarget end(Instant now) {
+        if (start.revisions != null) {
+            if (end != null) {
+                throw usageError(
+                        "--revisions names both ends, and cannot be used with another end");
+            }
+            return new RestoreTarget.Revision(start.revisions.last(), start.revisions.lineage());
+        }
         if (end == null) {
             return new RestoreTarget.Newest();
         }
+        if (end.until != null) {
+            return until(end.until, now);
+        }
         return end.file != null
                 ? new RestoreTarget.File(end.file)
-                : end.target(Optional.empty(), services().clock().instant(), spec.commandLine());
+                : end.target(Optional.empty(), now, spec.commandLine());
+    }
+
+    private RestoreTarget until(String text, Instant now) {
+        Instant until = TargetOptions.time("--until", text, now, spec.commandLine());
+        if (until.equals(now)) {
+            return new RestoreTarget.Newest();
+        }
+        // Output shows the time of a change to the millisecond, and the archive has finer ones.
+        return new RestoreTarget.Time(
+                until.truncatedTo(ChronoUnit.MILLIS).plusNanos(999_999), text);
     }
 }

@@ -1,5 +1,6 @@
 package dev.quorate.cli.kube;
 
+import dev.quorate.app.kube.ObjectQuery;
 import dev.quorate.cli.output.Documents;
 import dev.quorate.cli.output.Format;
 
@@ -48,12 +49,12 @@ public final class KubeGetCommand extends ObjectCommand {
         if (!format.document()) {
             throw usageError("-o must be yaml or json");
         }
-        var service = service(requireName(object), fields.presenter());
+        ObjectQuery query = query(requireName(object), fields.presenter());
         var report =
                 withKeys(
                         target(target),
                         "Object as of",
-                        keys -> withSavedKeys(service).get(keys, terminal()));
+                        keys -> services().objects(withSavedKeys(query)).get(keys, terminal()));
 
         for (var manifest : report.items()) {
             terminal()
@@ -62,6 +63,6 @@ public final class KubeGetCommand extends ObjectCommand {
                                     ? Documents.json(manifest)
                                     : ObjectView.yaml(manifest));
         }
-        return finish(report);
+        return finish(report.warnings());
     }
 }

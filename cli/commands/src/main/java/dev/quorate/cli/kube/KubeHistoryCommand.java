@@ -1,7 +1,12 @@
 package dev.quorate.cli.kube;
 
 import dev.quorate.Text;
-import dev.quorate.app.backup.TrustedHistory;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.kube.ChangeReport;
+import dev.quorate.app.kube.ChangeReport.Version;
+import dev.quorate.app.kube.ObjectHistoryService;
+import dev.quorate.app.kube.ObjectQuery;
+import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.cli.option.HistoryRangeOptions;
 import dev.quorate.cli.option.OutputOptions;
@@ -23,8 +28,9 @@ import java.util.List;
         name = "history",
         description = {
             "Show every change to a Kubernetes object",
-            "Lists each write with the fields that it changed. Exits with code 3 if the history has"
-                    + " a gap, or if a value is unreadable or has unknown fields."
+            "Lists each write with its writer and the fields that it changed. The updates of"
+                + " controllers are only counted. Exits with code 3 if the history has a gap, or if"
+                + " a value is unreadable or has unknown fields."
         },
         footer = {
             "  quorate kube history deployment/web -c prod -n shop",
@@ -50,56 +56,48 @@ public final class KubeHistoryCommand extends ObjectCommand {
         if (file != null) {
             givenOptions().refuseBackupOptions();
         }
-        var service = service(requireName(object), fields.presenter());
-        var query = range.query(KeyScope.all(), services().clock().instant(), spec.commandLine());
-        var report =
-                withScope(
-                        file,
-                        scope -> {
-                            markIfUnverified(scope);
-                            TrustedHistory stored = services().openHistory(scope, terminal());
-                            return file == null
-                                    ? withSavedKeys(service).history(stored, query, terminal())
-                                    : service.historyOfFile(stored, query, terminal());
-                        });
-        terminal()
-                .print(
-                        report,
-                        output.format,
-                        _ -> {
-                            var table = new Table("REVISION", "TIME", "OP", "CHANGE");
-                            for (var version : report.items()) {
-                                var lines =
-                                        version.changes()
-                                                .map(changes ->
-                                                        changes.isEmpty()
-                                                                ? List.of(
-                                                                        "(only status or"
-                                                                                + " server-assigned"
-                                                                                + " metadata)")
-                                                                : ObjectView.lines(
-                                                                        changes, output.format))
-                                                .orElse(
-                                                        List.of(
-                                                                version.op().equals("update")
-                                                                        ? "(no readable version to"
-                                                                                + " compare with)"
-                                                                        : ""));
-                                for (var line : lines) {
-                                    table.row(
-                                            Long.toString(version.revision()),
-                                            (version.timed() ? "" : "≤")
-                                                    + Text.exactTime(version.time()),
-                                            version.op(),
-                                            line);
-                                }
-                            }
-                            terminal()
-                                    .data(
-                                            table,
-                                            "No changes found for %s."
-                                                    .formatted(service.filterText()));
-                        });
-        return finish(report);
+        ObjectQuery query = query(requireName(object), fields.presenter());
+        HistoryQuery window =
+                range.query(KeyScope.all(), services().clock().instant(), spec.commandLine());
+        ChangeReport<Version> report = withScope(file, scope -> read(scope, query, window));
+        terminal().print(report, output.format, _ -> print(report, query));
+        return finish(report.warnings());
+    }
+
+    private ChangeReport<Version> read(BackupScope scope, ObjectQuery query, HistoryQuery window)
+            throws IOException, InterruptedException {
+        markIfUnverified(scope);
+        ObjectHistoryService service =
+                services()
+                        .objectHistory(
+                                withSavedKeys(query), services().openHistory(scope, terminal()));
+        return file == null
+                ? service.history(window, terminal())
+                : service.historyOfFile(window, terminal());
+    }
+
+    private void print(ChangeReport<Version> report, ObjectQuery query) {
+        var table = new Table("REVISION", "TIME", "OP", "WRITER", "CHANGE");
+        for (Version version : report.items()) {
+            for (String line : lines(version)) {
+                table.row(
+                        Long.toString(version.revision()),
+                        (version.timed() ? "" : "≤") + Text.exactTime(version.time()),
+                        version.op(),
+                        version.writer().orElse(""),
+                        line);
+            }
+        }
+        terminal().data(table, "No changes found for %s.".formatted(query.filter().text()));
+        printLeftOut(report);
+    }
+
+    private List<String> lines(Version version) {
+        if (version.changes().isEmpty()) {
+            return List.of(
+                    version.op().equals("update") ? "(no readable version to compare with)" : "");
+        }
+        List<String> lines = ObjectView.lines(version.changes().get(), output.format);
+        return lines.isEmpty() ? List.of("(no field changed)") : lines;
     }
 }

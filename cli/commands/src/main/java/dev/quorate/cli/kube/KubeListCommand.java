@@ -1,6 +1,7 @@
 package dev.quorate.cli.kube;
 
 import dev.quorate.app.kube.ObjectPresenter;
+import dev.quorate.app.kube.ObjectQuery;
 import dev.quorate.backup.kubernetes.LabelSelector;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.Table;
@@ -47,12 +48,12 @@ public final class KubeListCommand extends ObjectCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var labels = labels();
-        var service = service(kinds, new ObjectPresenter(false, false));
+        ObjectQuery query = query(kinds, new ObjectPresenter(false, false));
         var report =
                 withKeys(
                         target(target),
                         "Objects as of",
-                        keys -> withSavedKeys(service).list(keys, labels));
+                        keys -> services().objects(withSavedKeys(query)).list(keys, labels));
         terminal()
                 .print(
                         report,
@@ -76,7 +77,7 @@ public final class KubeListCommand extends ObjectCommand {
                             }
                             terminal().data(table, "No objects found.");
                         });
-        return finish(report);
+        return finish(report.warnings());
     }
 
     private LabelSelector labels() {

@@ -1,12 +1,13 @@
 package dev.quorate.cli.kube;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.TrustedHistory;
+import dev.quorate.app.kube.ChangeReport;
 import dev.quorate.app.kube.ObjectPresenter;
-import dev.quorate.app.kube.ObjectReport;
-import dev.quorate.app.kube.ObjectService;
+import dev.quorate.app.kube.ObjectQuery;
 import dev.quorate.app.restore.KeyRestoreService;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
@@ -67,7 +68,9 @@ abstract class ObjectCommand extends BaseCommand {
 
         @Option(
                 names = "--all-fields",
-                description = "Include the status and the metadata that the server assigns.")
+                description =
+                        "Include the work of controllers, such as the status, and the metadata that"
+                                + " the server assigns.")
         private boolean allFields;
 
         ObjectPresenter presenter() {
@@ -90,7 +93,7 @@ abstract class ObjectCommand extends BaseCommand {
     }
 
     /// @param objects `KIND[,KIND...]` or `KIND/NAME`, or null for all objects
-    final ObjectService service(@Nullable String objects, ObjectPresenter presenter)
+    final ObjectQuery query(@Nullable String objects, ObjectPresenter presenter)
             throws IOException {
         var file = spec.commandLine().getParseResult().matchedOption("--from-file");
         List<String> named = cluster.name == null ? List.of() : List.of("-c", cluster.name);
@@ -105,12 +108,11 @@ abstract class ObjectCommand extends BaseCommand {
                                         identity.arguments())
                                 .flatMap(List::stream)
                                 .toList();
-        return services()
-                .objects(
-                        storage.decoder(),
-                        presenter,
-                        filter(objects),
-                        Stream.concat(source.stream(), storage.arguments().stream()).toList());
+        return new ObjectQuery(
+                storage.decoder(),
+                presenter,
+                filter(objects),
+                Stream.concat(source.stream(), storage.arguments().stream()).toList());
     }
 
     private ObjectFilter filter(@Nullable String objects) {
@@ -126,8 +128,8 @@ abstract class ObjectCommand extends BaseCommand {
     }
 
     /// Adds the saved encryption keys of the backups that are open.
-    final ObjectService withSavedKeys(ObjectService service) {
-        return saved == null ? service : service.withDecoder(saved);
+    final ObjectQuery withSavedKeys(ObjectQuery query) {
+        return saved == null ? query : query.withDecoder(saved);
     }
 
     final String requireName(String object) {
@@ -180,11 +182,18 @@ abstract class ObjectCommand extends BaseCommand {
         return withScope(
                 file,
                 scope ->
-                        withKeys(services().openHistory(scope, terminal()), target, label, reader));
+                        withPoint(
+                                services().openHistory(scope, terminal()),
+                                target,
+                                label,
+                                point -> reader.read(point.keys())));
     }
 
-    final <T> T withKeys(
-            TrustedHistory stored, RestoreTarget target, String label, Reader<BackupKeys, T> reader)
+    final <T> T withPoint(
+            TrustedHistory stored,
+            RestoreTarget target,
+            String label,
+            Reader<KeyRestoreService.Selection, T> reader)
             throws IOException, InterruptedException {
         try (var selection = select(stored, target)) {
             var point = selection.point();
@@ -201,7 +210,7 @@ abstract class ObjectCommand extends BaseCommand {
                                                                     + Text.exactTime(
                                                                             time.notAfter()))
                                                     .orElse("")));
-            return reader.read(selection.keys());
+            return reader.read(selection);
         }
     }
 
@@ -213,19 +222,28 @@ abstract class ObjectCommand extends BaseCommand {
                     .keyRestores(stored)
                     .selectExisting(target, KeyScope.all(), decoder, terminal());
         } catch (OperatorException refused) {
-            throw refused.withRemedy(
-                    refused.remedy().renaming("--to-revision", revisionOption(target)));
+            throw refused.withRemedy(remedyFor(target, refused.remedy()));
         }
     }
 
-    /// Returns the option with which a revision takes the place of a target.
-    String revisionOption(RestoreTarget target) {
-        return "--to-revision";
+    /// Adapts the remedy for a refused target to the options of this command.
+    Remedy remedyFor(RestoreTarget target, Remedy remedy) {
+        return remedy;
     }
 
     /// Prints the warnings and returns the exit code.
-    final int finish(ObjectReport<?> report) {
-        report.warnings().forEach(terminal()::warning);
-        return report.warnings().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
+    final int finish(List<String> warnings) {
+        warnings.forEach(terminal()::warning);
+        return warnings.isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
+    }
+
+    /// Says how many changes a report leaves out.
+    final void printLeftOut(ChangeReport<?> report) {
+        if (report.controllerChanges() > 0) {
+            terminal()
+                    .data(
+                            "Left out %s that controllers make. Add --all-fields to show them."
+                                    .formatted(Text.count(report.controllerChanges(), "change")));
+        }
     }
 }

@@ -5,7 +5,6 @@ import dev.quorate.app.ResultJson;
 import dev.quorate.app.kube.ObjectPresenter.FieldChange;
 import dev.quorate.cli.output.Format;
 
-import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.Dump;
 import org.snakeyaml.engine.v2.api.DumpSettings;
 import org.snakeyaml.engine.v2.common.FlowStyle;
@@ -21,7 +20,6 @@ import java.util.regex.Pattern;
 
 /// Formats Kubernetes objects and their changes.
 final class ObjectView {
-    private static final int VALUE_LENGTH_MAX = 60;
 
     /// kubectl reads YAML 1.1, in which `on`, `0755` and `1_000` are not strings unless they are
     /// quoted.
@@ -63,25 +61,14 @@ final class ObjectView {
         return BLOCK.matcher(value).matches() ? ScalarStyle.LITERAL : ScalarStyle.DOUBLE_QUOTED;
     }
 
-    /// @param format the `wide` format does not shorten values
+    /// Returns one line for each change, or for each changed line or item of a long value.
+    ///
+    /// @param format the `wide` format shortens nothing
     static List<String> lines(List<FieldChange> changes, Format format) {
+        var view = new FieldChangeView(format == Format.WIDE);
         return changes.stream()
-                .map(change ->
-                        Text.printable(
-                                "%s: %s -> %s"
-                                        .formatted(
-                                                change.path(),
-                                                value(change.before(), format),
-                                                value(change.after(), format))))
+                .flatMap(change -> view.lines(change).stream())
+                .map(Text::printable)
                 .toList();
-    }
-
-    private static String value(@Nullable JsonNode value, Format format) {
-        if (value == null) {
-            return "(none)";
-        }
-        return format == Format.WIDE
-                ? value.toString()
-                : Text.shortened(value.toString(), VALUE_LENGTH_MAX);
     }
 }

@@ -209,4 +209,56 @@ class KubeSnapshotFileTest {
                         "update  widgets.example.com/gear in namespace shop",
                         "spec.teeth: 12 -> 13");
     }
+
+    @Test
+    void comparesTheFirstChangeOfAWindowWithTheVersionBeforeIt() {
+        assertThat(
+                        run("kube history %s --from-file %3$s --revisions 5", "widget/gear -n shop")
+                                .expect(0)
+                                .out())
+                .contains("spec.teeth: 12 -> 13")
+                .doesNotContain("create");
+    }
+
+    @Test
+    void namesOnlyTheWritersThatTwoFilesTell() throws Exception {
+        String before =
+                "{'kind': 'Widget', 'metadata': {}, 'spec': {'a.b': 1, 'size': 1, 'gone': 1}}";
+        String after =
+                """
+                {'kind': 'Widget', 'spec': {'a.b': 2, 'size': 2}, 'metadata': {'deletionTimestamp': '2026-01-02T03:04:05Z', 'managedFields': [
+                 {'manager': 'pipeline', 'fieldsV1': {'f:spec': {'f:a.b': {}}}},
+                 {'manager': 'kube-controller-manager', 'fieldsV1': {'f:spec': {'f:size': {}}}}]}}
+                """;
+        String diff =
+                "kube diff --from-file %s --against-file %s"
+                        .formatted(file("before.db", before), file("after.db", after));
+
+        assertThat(quorate.run(diff.split(" ")).expect(0).out().lines().map(String::strip))
+                .containsExactly(
+                        "update  widgets.example.com/gear in namespace shop, by pipeline",
+                        "spec[\"a.b\"]: 1 -> 2",
+                        "spec.gone: 1 -> (none)  (no writer)",
+                        "metadata.deletionTimestamp: (none) -> \"2026-01-02T03:04:05Z\"  (no"
+                                + " writer)",
+                        "Left out 1 change that controllers make. Add --all-fields to show them.");
+        assertThat(quorate.run((diff + " --all-fields").split(" ")).expect(0).out())
+                .contains("spec.size: 1 -> 2  (by kube-controller-manager)")
+                .doesNotContain("Left out");
+    }
+
+    @Test
+    void refusesAWindowWithTwoEndsOrInReverse() {
+        quorate.run("kube diff -c prod --revisions 5-6 --to-revision 7".split(" "))
+                .expectRefusal(2, "--revisions names both ends");
+        quorate.run("kube diff -c prod --since now-1m --until now-2m".split(" "))
+                .expectRefusal(2, "before --since now-1m");
+    }
+
+    private static Path file(String name, String object) throws Exception {
+        var builder =
+                SnapshotBuilder.empty()
+                        .put(2, 0, GEAR.formatted("shop"), 2, 1, object.replace('\'', '"'));
+        return Files.write(directory.resolve(name), builder.build().array());
+    }
 }

@@ -62,7 +62,9 @@ import dev.quorate.app.kit.KitStore;
 import dev.quorate.app.kit.RecoveryKit;
 import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.app.kube.KubeDeletionService;
-import dev.quorate.app.kube.ObjectPresenter;
+import dev.quorate.app.kube.ObjectDiffService;
+import dev.quorate.app.kube.ObjectHistoryService;
+import dev.quorate.app.kube.ObjectQuery;
 import dev.quorate.app.kube.ObjectService;
 import dev.quorate.app.maintenance.DefragService;
 import dev.quorate.app.maintenance.LoadTestService;
@@ -95,7 +97,6 @@ import dev.quorate.app.takeover.ManagerTakeover;
 import dev.quorate.app.takeover.SigningKeyRotation;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
-import dev.quorate.backup.kubernetes.ObjectFilter;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
@@ -348,13 +349,16 @@ public final class Services {
         return new KubeDeletionService(history, keyHistory(history));
     }
 
-    /// @param sourceOptions the options that select the backups, for suggested commands
-    public ObjectService objects(
-            ObjectDecoder decoder,
-            ObjectPresenter presenter,
-            ObjectFilter filter,
-            List<String> sourceOptions) {
-        return new ObjectService(decoder, presenter, filter, sourceOptions, this::keyHistory);
+    public ObjectService objects(ObjectQuery query) {
+        return new ObjectService(query);
+    }
+
+    public ObjectDiffService objectDiffs(ObjectQuery query) {
+        return new ObjectDiffService(query);
+    }
+
+    public ObjectHistoryService objectHistory(ObjectQuery query, TrustedHistory history) {
+        return new ObjectHistoryService(query, history, keyHistory(history), keyRestores(history));
     }
 
     public BackupService backups(BackupScope scope) {

@@ -7,13 +7,11 @@ import dev.quorate.restore.kubernetes.fields.FieldDifference;
 
 import org.jspecify.annotations.Nullable;
 
-import tools.jackson.core.JsonPointer;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 
 /// Decides what is shown of an object. Every value that the `kube` commands print passes through
@@ -24,21 +22,18 @@ public record ObjectPresenter(boolean showSecrets, boolean allFields) {
     /// This is not base64, so the API server rejects a masked Secret.
     private static final String MASK = "<masked>";
 
-    private static final String LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
-    private static final List<String> BOOKKEEPING =
-            List.of("managedFields", "generation", "resourceVersion", "selfLink");
-
     /// A field that differs between two versions of an object.
     ///
-    /// @param path such as `spec.containers[0].image`
+    /// @param path such as `spec.containers[name=web].image`
     /// @param before null if the field was added
     /// @param after null if the field was removed
     public record FieldChange(String path, @Nullable JsonNode before, @Nullable JsonNode after) {}
 
     /// Returns the object in a form that `kubectl apply` accepts, unless all fields are requested.
     ObjectNode manifest(DecodedObject object, long modRevision) {
-        var json = masked(trimmed(object));
+        ObjectNode json = masked(object.json().deepCopy());
         if (!allFields) {
+            json.remove("status");
             ObjectRules.removeAssigned(json);
         } else if (json.path("metadata") instanceof ObjectNode metadata) {
             metadata.put("resourceVersion", Long.toString(modRevision));
@@ -46,25 +41,8 @@ public record ObjectPresenter(boolean showSecrets, boolean allFields) {
         return json;
     }
 
-    /// Compares the real values and reports the masked ones, so that a changed password is listed.
-    List<FieldChange> changes(DecodedObject before, DecodedObject after) {
-        var from = trimmed(before);
-        var to = trimmed(after);
-        for (var json : List.of(from, to)) {
-            // The annotation repeats the other changes.
-            if (!allFields && json.at("/metadata/annotations") instanceof ObjectNode annotations) {
-                annotations.remove(LAST_APPLIED);
-                if (annotations.isEmpty()) {
-                    json.withObject("/metadata").remove("annotations");
-                }
-            }
-        }
-        var comparison = new Comparison(masked(from), masked(to), new ArrayList<>());
-        comparison.add("", JsonPointer.empty(), from, to);
-        return comparison.changes();
-    }
-
-    /// Returns the differences of one object as they are shown.
+    /// Returns the differences of one object as they are shown. They come from the real values, so
+    /// a changed password is listed.
     public List<FieldChange> shown(ResourceKey key, List<FieldDifference> differences) {
         boolean secret = !showSecrets && key.group().isEmpty() && key.resource().equals("secrets");
         var changes = new ArrayList<FieldChange>();
@@ -100,17 +78,6 @@ public record ObjectPresenter(boolean showSecrets, boolean allFields) {
                 && json.path("apiVersion").asString("").equals("v1");
     }
 
-    private ObjectNode trimmed(DecodedObject object) {
-        var json = object.json().deepCopy();
-        if (!allFields) {
-            json.remove("status");
-            if (json.path("metadata") instanceof ObjectNode metadata) {
-                metadata.remove(BOOKKEEPING);
-            }
-        }
-        return json;
-    }
-
     /// Masks all annotations too, because kubectl, kapp and OpenShift copy the data into theirs.
     private ObjectNode masked(ObjectNode json) {
         if (!masks(json)) {
@@ -124,32 +91,5 @@ public record ObjectPresenter(boolean showSecrets, boolean allFields) {
         }
         // A Secret without data must be rejected too, or it would get the masked annotations.
         return copy.has("data") || copy.equals(json) ? copy : copy.put("data", MASK);
-    }
-
-    private record Comparison(
-            JsonNode shownBefore, JsonNode shownAfter, List<FieldChange> changes) {
-        void add(String path, JsonPointer at, JsonNode before, JsonNode after) {
-            if (before.isObject() && after.isObject()) {
-                var names = new LinkedHashSet<>(before.propertyNames());
-                names.addAll(after.propertyNames());
-                for (var name : names) {
-                    add(
-                            path.isEmpty() ? name : path + "." + name,
-                            at.appendProperty(name),
-                            before.path(name),
-                            after.path(name));
-                }
-            } else if (before.isArray() && after.isArray()) {
-                for (int i = 0; i < Math.max(before.size(), after.size()); i++) {
-                    add(path + "[" + i + "]", at.appendIndex(i), before.path(i), after.path(i));
-                }
-            } else if (!before.equals(after)) {
-                changes.add(
-                        new FieldChange(
-                                path,
-                                before.isMissingNode() ? null : shownBefore.at(at),
-                                after.isMissingNode() ? null : shownAfter.at(at)));
-            }
-        }
     }
 }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.kube.ObjectPresenter.FieldChange;
 import dev.quorate.backup.kubernetes.DecodedObject;
+import dev.quorate.backup.kubernetes.ResourceKey;
 
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -15,7 +15,6 @@ import tools.jackson.databind.node.ObjectNode;
 import java.util.List;
 
 class ObjectPresenterTest {
-    private static final ObjectPresenter DEFAULT = new ObjectPresenter(false, false);
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
@@ -33,7 +32,7 @@ class ObjectPresenterTest {
         for (var before : versions) {
             assertThat(presenter.manifest(before, 1).toString()).doesNotContain("hunter");
             for (var after : versions) {
-                var changes = presenter.changes(before, after);
+                var changes = changes(presenter, before, after);
                 assertThat(changes.isEmpty()).isEqualTo(before.equals(after));
                 assertThat(changes.toString()).doesNotContain("hunter");
             }
@@ -41,29 +40,21 @@ class ObjectPresenterTest {
         assertThat(presenter.manifest(versions.get(1), 1).path("data").asString())
                 .isEqualTo("<masked>");
         assertThat(
-                        new ObjectPresenter(true, allFields)
-                                .changes(versions.get(2), versions.get(3))
+                        changes(
+                                        new ObjectPresenter(true, allFields),
+                                        versions.get(2),
+                                        versions.get(3))
                                 .toString())
                 .contains("hunter2", "hunter3");
     }
 
-    @Test
-    void comparesFieldsWithoutStatusUnlessAllAreRequested() {
-        var before =
-                object(
-                        "{'metadata': {'generation': 1}, 'spec': {'ports': [{'port': 1}], 'old':"
-                                + " 1}, 'status': {'ready': 1}}");
-        var after =
-                object(
-                        "{'metadata': {'generation': 2}, 'spec': {'ports': [{'port': 2}, {'port':"
-                                + " 3}]}, 'status': {'ready': 2}}");
-
-        assertThat(DEFAULT.changes(before, after))
-                .extracting(FieldChange::path)
-                .containsExactly("spec.ports[0].port", "spec.ports[1]", "spec.old");
-        assertThat(new ObjectPresenter(false, true).changes(before, after))
-                .extracting(FieldChange::path)
-                .contains("metadata.generation", "status.ready");
+    private static List<FieldChange> changes(
+            ObjectPresenter presenter, DecodedObject before, DecodedObject after) {
+        var key = new ResourceKey("", "secrets", "shop", "db");
+        return presenter.shown(
+                key,
+                new ObjectComparison(key, presenter.allFields())
+                        .fields(before.json(), after.json()));
     }
 
     private static DecodedObject secret(String fields) {
