@@ -269,7 +269,7 @@ class KubeObjectsIT {
         assertThat(kube("history", "cm/app", "--since", time).expect(0).out())
                 .contains("line 21")
                 .doesNotContain("no readable version");
-        assertThat(kube("diff", "cm/app", "--since", time, "--until", "now").expect(0).out())
+        assertThat(kube("diff", "cm/app", "--since", time, "--until", time).expect(0).out())
                 .contains("line 21");
     }
 

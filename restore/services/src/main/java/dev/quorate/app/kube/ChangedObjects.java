@@ -124,7 +124,10 @@ final class ChangedObjects {
                                 earlier.value(),
                                 later.modRevision());
                 written.put(key, new Updated(fields, trace));
-            } else if (!allFields) {
+            } else if (ObjectGuard.call(
+                    () ->
+                            ObjectComparison.differInControllersFields(
+                                    before.json(), after.json()))) {
                 controllerChanges++;
             }
         } catch (UnreadableValueException unreadable) {

@@ -19,6 +19,12 @@ final class ObjectComparison {
     private static final FieldPath UID = FieldPath.of("metadata", "uid");
     private static final FieldPath DELETION = FieldPath.of("metadata", "deletionTimestamp");
 
+    private static final List<FieldPath> OF_CONTROLLERS =
+            List.of(
+                    FieldPath.of("status"),
+                    FieldPath.of("metadata", "finalizers"),
+                    FieldPath.of("metadata", "ownerReferences"));
+
     private final ResourceKey key;
     private final boolean allFields;
     private final ObjectDiff diff = new ObjectDiff();
@@ -77,5 +83,12 @@ final class ObjectComparison {
         // With the same owners on both sides, no change of other fields' owners is taken as
         // evidence.
         return ChangeAuthor.ofUpdate(later, later, List.of(field));
+    }
+
+    /// Tells the work of controllers from a change that was taken back, which also leaves the
+    /// content equal.
+    static boolean differInControllersFields(ObjectNode before, ObjectNode after) {
+        return OF_CONTROLLERS.stream()
+                .anyMatch(path -> !ObjectDiff.same(path.in(before), path.in(after)));
     }
 }

@@ -49,9 +49,7 @@ public final class ObjectDiffService {
                     readRevisions(history, from.point(), to.point(), changed, progress);
             unread.ifPresent(cause ->
                     progress.note(
-                            "Some writers are the owners of the fields at the second point, because"
-                                    + " "
-                                    + cause));
+                            "Some writers come from the two versions alone, because " + cause));
         }
         return changed.report();
     }
@@ -107,7 +105,7 @@ public final class ObjectDiffService {
             ProgressListener progress)
             throws IOException, InterruptedException {
         if (!from.lineage().equals(to.lineage()) || from.revision() > to.revision()) {
-            return Optional.of("it does not follow the first in one lineage");
+            return Optional.of("the second point does not follow the first in one lineage");
         }
         var range = new RevisionRange(to.lineage(), from.revision() + 1, to.revision());
         try (var transfer = progress.transfer()) {
