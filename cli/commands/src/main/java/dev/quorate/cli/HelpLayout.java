@@ -156,7 +156,7 @@ final class HelpLayout {
                     "restore .* --etcd-version",
                     "revert --(store|identity|output|operation)",
                     "kube revert --(context|show-secrets|include-unknown|encryption-config)",
-                    "kube diff --(before-delete|from-backup|to-backup)",
+                    "kube diff --(before-delete|from-backup|to-backup|from-time|to-time|latest)",
                     "cluster adopt"
                         + " --(signing-key|deployment|context|installation|file|confirm|output)");
 
