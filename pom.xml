@@ -48,50 +48,47 @@
         <archunit.version>1.5.1</archunit.version>
         <awaitility.version>4.4.1</awaitility.version>
         <jazzer.version>0.30.0</jazzer.version>
-        <awssdk.version>2.61.7</awssdk.version>
+        <awssdk.version>2.61.10</awssdk.version>
         <azure-blob.version>12.37.3</azure-blob.version>
         <azure-http.version>1.4.0</azure-http.version>
-        <azure-identity.version>1.19.0</azure-identity.version>
+        <azure-identity.version>1.19.1</azure-identity.version>
         <!-- Those three depend on these. -->
         <azure-core.version>1.62.0</azure-core.version>
         <azure-storage-common.version>12.36.3</azure-storage-common.version>
         <msal4j.version>1.26.1</msal4j.version>
         <bouncycastle.version>1.87</bouncycastle.version>
         <commons-compress.version>1.28.0</commons-compress.version>
-        <errorprone.version>2.50.0</errorprone.version>
-        <errorprone-annotations.version>2.54.0</errorprone-annotations.version>
+        <errorprone.version>2.54.0</errorprone.version>
         <fabric8.version>8.0.0</fabric8.version>
         <google-java-format.version>2.0.0</google-java-format.version>
         <grpc.version>1.86.0</grpc.version>
         <grpc-generator.version>1.86.0</grpc-generator.version>
         <guava.version>33.8.0-jre</guava.version>
         <jackson.version>3.3.1</jackson.version>
-        <playwright.version>1.64.0</playwright.version>
+        <playwright.version>1.66.1</playwright.version>
         <json-schema-validator.version>3.0.9</json-schema-validator.version>
         <jetcd.version>0.8.7</jetcd.version>
         <jetcd-launcher.version>0.8.6</jetcd-launcher.version>
-        <!-- The version that jetcd depends on. -->
-        <vertx.version>5.1.2</vertx.version>
+        <vertx.version>5.2.5</vertx.version>
         <jte.version>3.2.5</jte.version>
-        <htmx.version>2.0.10</htmx.version>
+        <htmx.version>2.0.11</htmx.version>
         <jspecify.version>1.0.1</jspecify.version>
         <logback.version>1.6.10</logback.version>
         <prometheus.version>1.10.0</prometheus.version>
         <junit.version>6.1.3</junit.version>
         <netty.version>4.2.22.Final</netty.version>
-        <nullaway.version>0.13.8</nullaway.version>
+        <nullaway.version>0.14.4</nullaway.version>
         <picocli.version>4.7.7</picocli.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
         <protobuf.version>4.37.1</protobuf.version>
-        <protoc.version>3.25.8</protoc.version>
         <quartz.version>2.5.2</quartz.version>
-        <s3proxy.version>4.1.0</s3proxy.version>
+        <s3proxy.version>4.4.0</s3proxy.version>
         <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
         <slf4j.version>2.0.20</slf4j.version>
         <testcontainers.version>2.0.5</testcontainers.version>
-        <!-- The versions that the AWS SDK depends on. -->
-        <httpclient5.version>5.6.4</httpclient5.version>
-        <httpcore5.version>5.4.3</httpcore5.version>
+        <!-- The AWS SDK uses these, and asks for older versions. -->
+        <httpclient5.version>5.7</httpclient5.version>
+        <httpcore5.version>5.5.1</httpcore5.version>
         <!-- The version that Testcontainers depends on. -->
         <docker-java-api.version>3.7.1</docker-java-api.version>
         <jagged.version>1.0.0</jagged.version>
@@ -340,7 +337,7 @@
                 <!-- gRPC, Guava and Gson each depend on another version. -->
                 <groupId>com.google.errorprone</groupId>
                 <artifactId>error_prone_annotations</artifactId>
-                <version>${errorprone-annotations.version}</version>
+                <version>${errorprone.version}</version>
             </dependency>
             <dependency>
                 <groupId>org.apache.commons</groupId>
@@ -733,7 +730,7 @@
                 <plugin>
                     <groupId>org.apache.maven.plugins</groupId>
                     <artifactId>maven-surefire-plugin</artifactId>
-                    <version>3.5.6</version>
+                    <version>3.7.0</version>
                     <configuration>
                         <forkCount>${tests.forks}</forkCount>
                         <argLine>${test.jvm.arguments} ${unit.jvm.arguments}</argLine>
@@ -758,7 +755,7 @@
                 <plugin>
                     <groupId>org.apache.maven.plugins</groupId>
                     <artifactId>maven-failsafe-plugin</artifactId>
-                    <version>3.5.6</version>
+                    <version>3.7.0</version>
                     <configuration>
                         <!-- These tests mostly wait, so several forks finish sooner. -->
                         <forkCount>${tests.forks}</forkCount>
@@ -830,12 +827,12 @@
                 <plugin>
                     <groupId>org.codehaus.mojo</groupId>
                     <artifactId>exec-maven-plugin</artifactId>
-                    <version>3.6.4</version>
+                    <version>3.8.1</version>
                 </plugin>
                 <plugin>
                     <groupId>org.codehaus.mojo</groupId>
                     <artifactId>license-maven-plugin</artifactId>
-                    <version>2.7.1</version>
+                    <version>2.11.1</version>
                 </plugin>
                 <plugin>
                     <groupId>org.cyclonedx</groupId>
@@ -846,7 +843,7 @@
                     <!-- Generates the messages and stubs of etcd's wire protocol. -->
                     <groupId>io.github.ascopes</groupId>
                     <artifactId>protobuf-maven-plugin</artifactId>
-                    <version>2.13.0</version>
+                    <version>5.1.14</version>
                 </plugin>
             </plugins>
         </pluginManagement>
@@ -854,7 +851,7 @@
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-enforcer-plugin</artifactId>
-                <version>3.7.0</version>
+                <version>3.8.0</version>
                 <executions>
                     <execution>
                         <goals>
@@ -863,7 +860,8 @@
                         <configuration>
                             <rules>
                                 <requireMavenVersion>
-                                    <version>[3.8.7,)</version>
+                                    <version>[3.10,)</version>
+                                    <message>This is Maven ${maven.version}, but the build needs Maven 3.10 or newer: https://maven.apache.org/download.cgi</message>
                                 </requireMavenVersion>
                                 <requireJavaVersion>
                                     <version>[25,26)</version>

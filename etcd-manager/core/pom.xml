@@ -145,15 +145,15 @@
                 <artifactId>protobuf-maven-plugin</artifactId>
                 <configuration>
                     <registerAsCompilationRoot>false</registerAsCompilationRoot>
-                    <protocVersion>${protoc.version}</protocVersion>
-                    <binaryMavenPlugins>
-                        <binaryMavenPlugin>
+                    <protoc>${protobuf.version}</protoc>
+                    <plugins>
+                        <plugin kind="binary-maven">
                             <groupId>io.grpc</groupId>
                             <artifactId>protoc-gen-grpc-java</artifactId>
                             <version>${grpc-generator.version}</version>
                             <options>@generated=omit</options>
-                        </binaryMavenPlugin>
-                    </binaryMavenPlugins>
+                        </plugin>
+                    </plugins>
                 </configuration>
                 <executions>
                     <execution>
@@ -252,7 +252,7 @@
                     <plugin>
                         <groupId>org.codehaus.mojo</groupId>
                         <artifactId>build-helper-maven-plugin</artifactId>
-                        <version>3.6.1</version>
+                        <version>3.9.1</version>
                         <executions>
                             <execution>
                                 <goals>
