@@ -25,6 +25,7 @@ jobs:
         with: {persist-credentials: false}
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: "25"}
+      - uses: ./.github/actions/setup-maven
       - uses: actions/download-artifact@v4
         with: {pattern: reports-part-*, path: target/parts}
       - name: Remove the report of an earlier run

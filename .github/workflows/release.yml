@@ -23,6 +23,7 @@ jobs:
         with: {persist-credentials: false}
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: "25", check-latest: true}
+      - uses: ./.github/actions/setup-maven
       - run: sudo apt-get update && sudo apt-get install -y rpm libc6 openssh-client ca-certificates
       - name: Build
         env:

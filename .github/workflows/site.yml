@@ -14,6 +14,8 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with: {persist-credentials: false}
+      - uses: actions/setup-python@v6
+        with: {python-version: "3.15"}
       - run: .github/site/build
         env:
           SITE_URL: ${{ vars.SITE_URL }}

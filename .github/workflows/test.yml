@@ -28,8 +28,11 @@ jobs:
         with: {persist-credentials: false}
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: "25"}
+      - uses: ./.github/actions/setup-maven
       - uses: actions/setup-go@v6
-        with: {go-version: stable, cache: false}
+        with: {go-version: "1.27", cache: false}
+      - uses: actions/setup-node@v5
+        with: {node-version: "26"}
       - uses: mamba-org/setup-micromamba@v2
         with: {init-shell: none}
       - run: git config --global --add safe.directory "$PWD"

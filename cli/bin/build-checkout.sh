@@ -33,10 +33,8 @@ build() {
         flock 9
     fi
     if needs_build; then
-        # shellcheck source=install-package.sh
-        . "$bin/install-package.sh"
-        command -v mvn >/dev/null || install_package maven ||
-            fail "building from source requires Maven 3.8.7 or newer: apt-get install maven"
+        command -v mvn >/dev/null ||
+            fail "building from source requires Maven 3.10 or newer: https://maven.apache.org/download.cgi"
         if [ -f "$lib/.stamp" ]; then
             log_line "building: the sources have changed since the last build"
         else

@@ -20,9 +20,7 @@ find_build_tools() {
         install_package "openjdk-$java_wanted-jdk-headless" || true
     fi
     find_java
-    if ! command -v mvn >/dev/null && ! install_package maven; then
-        refuse "Maven 3.8.7 or newer is missing: apt-get install maven, or https://maven.apache.org/download.cgi"
-    fi
+    command -v mvn >/dev/null || refuse "Maven 3.10 or newer is missing: https://maven.apache.org/download.cgi"
     export JAVA_HOME=$java_home
 }
 

@@ -22,7 +22,7 @@ import java.util.List;
 /// can fail, crash and be skipped on request.
 @Tag("convention")
 class TestRunnerTest {
-    /// Writes the output and the reports of Surefire 3.5. The file named after a class has its
+    /// Writes the output and the reports of Surefire 3.7. The file named after a class has its
     /// outcome, and the files in `tiers` have the classes that JUnit would find.
     private static final String MAVEN =
             """
