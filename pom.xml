@@ -70,6 +70,7 @@
         <jetcd.version>0.8.7</jetcd.version>
         <jetcd-launcher.version>0.8.6</jetcd-launcher.version>
         <vertx.version>5.2.5</vertx.version>
+        <vertx-grpc.version>5.2.4</vertx-grpc.version>
         <jte.version>3.2.5</jte.version>
         <htmx.version>2.0.11</htmx.version>
         <jspecify.version>1.0.1</jspecify.version>
@@ -502,6 +503,12 @@
                         <artifactId>jackson-core</artifactId>
                     </exclusion>
                 </exclusions>
+            </dependency>
+            <dependency>
+                <!-- jetcd asks for the release that goes with an older Vert.x. -->
+                <groupId>io.vertx</groupId>
+                <artifactId>vertx-grpc</artifactId>
+                <version>${vertx-grpc.version}</version>
             </dependency>
             <!-- The excluded types of Google services are unused (2 MB). -->
             <dependency>
@@ -1000,7 +1007,7 @@
                 </property>
             </activation>
             <properties>
-                <checks>-XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-.*/.* -Xep:RequireExplicitNullMarking:ERROR -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -Xep:BadImport:OFF -Xep:StringSplitter:OFF -Xep:NonApiType:OFF -Xep:ArrayRecordComponent:OFF -Xep:ByteBufferBackingArray:OFF -Xep:EnumOrdinal:OFF -Xep:AvoidCommonTypeNames:OFF -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ArgGroup,picocli.CommandLine.Spec,picocli.CommandLine.ParentCommand,org.junit.jupiter.api.io.TempDir</checks>
+                <checks>-XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-.*/.* -Xep:RequireExplicitNullMarking:ERROR -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -Xep:BadImport:OFF -Xep:StringSplitter:OFF -Xep:NonApiType:OFF -Xep:ArrayRecordComponent:OFF -Xep:ByteBufferBackingArray:OFF -Xep:EnumOrdinal:OFF -Xep:AvoidCommonTypeNames:OFF -Xep:MixedMutabilityReturnType:OFF -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ArgGroup,picocli.CommandLine.Spec,picocli.CommandLine.ParentCommand,org.junit.jupiter.api.io.TempDir</checks>
             </properties>
             <build>
                 <pluginManagement>

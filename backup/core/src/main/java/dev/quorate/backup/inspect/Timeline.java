@@ -218,9 +218,9 @@ public record Timeline(List<LineageHistory> lineageHistories) {
 
         /// Returns true if the snapshot with the higher revision has the earlier timestamp.
         private static boolean contradict(Manifest one, Manifest other) {
-            return Long.compare(one.revision(), other.revision())
-                            * one.takenAt().compareTo(other.takenAt())
-                    < 0;
+            return (one.revision() > other.revision() && one.takenAt().isBefore(other.takenAt()))
+                    || (one.revision() < other.revision()
+                            && one.takenAt().isAfter(other.takenAt()));
         }
 
         /// Returns the first revision of a lineage that continues, or is bumped above, the

@@ -61,6 +61,7 @@ public final class SnapshotFile implements AutoCloseable {
     ///
     /// @throws SnapshotException if the file is not a readable snapshot
     /// @throws IOException if it cannot be opened
+    @SuppressWarnings("MustBeClosedChecker") // close() closes the arena.
     public static SnapshotFile open(Path path) throws IOException {
         // Check before opening, because opening a FIFO blocks until it has a writer.
         if (Files.exists(path) && !Files.isRegularFile(path)) {

@@ -57,6 +57,7 @@ public final class EventSpool implements EventSource, AutoCloseable {
     /// @param file created with mode 0600; the caller deletes it
     /// @param cursor positioned after the snapshot's revision
     /// @throws OperatorException [Failure#MISMATCH] if the archive ends before the revision
+    @SuppressWarnings("MustBeClosedChecker") // close() closes the arena.
     public static EventSpool fill(Path file, LogCursor cursor, LineageId lineage, long upTo)
             throws IOException {
         try (var channel = DiskReserve.open(file, CREATE_NEW, READ)) {

@@ -37,7 +37,7 @@ import java.util.TreeSet;
 /// @param compacted the revision at which `keys` are compacted; 0 keeps that of the `meta` bucket
 /// @param keys writes the `key` bucket
 /// @param sources the tree that each other bucket is copied from; a bucket without one is empty
-/// @param leases the leases to create if the `lease` bucket lacks them
+/// @param leases the leases to create if the bucket of leases lacks them
 record Contents(
         long index,
         long compacted,

@@ -91,6 +91,7 @@ final class EventEntry extends Entry implements AutoCloseable {
         dataEnd = at + key.length;
     }
 
+    @SuppressWarnings("MustBeClosedChecker") // close() closes the arena.
     private void reserve(long length) {
         if (length <= memory.byteSize()) {
             return;

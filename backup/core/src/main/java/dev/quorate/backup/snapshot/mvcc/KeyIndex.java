@@ -162,6 +162,7 @@ public final class KeyIndex implements AutoCloseable {
         }
     }
 
+    @SuppressWarnings("MustBeClosedChecker") // close() closes the arena.
     private void grow() throws SnapshotException {
         long oldCount = mask + 1;
         var oldSlots = slots;

@@ -88,6 +88,7 @@ public final class LongTable implements AutoCloseable {
         arena.close();
     }
 
+    @SuppressWarnings("MustBeClosedChecker") // close() closes the arena.
     private void grow() throws SnapshotException {
         long oldMask = mask;
         var oldSlots = slots;
