@@ -259,7 +259,11 @@ class KubeRevertIT {
                                 "--yes")
                         .expect(0);
 
-        assertThat(run.out()).contains("Reverted 2 objects");
+        assertThat(run.out())
+                .contains(
+                        "Reverted 2 objects",
+                        "no writer (1)",
+                        "was deleted, which has no writer, and created again");
         assertThat(site.get("replaced", "service/web").at("/spec/selector/app").asString())
                 .isEqualTo("web");
         site.apply(client, "replaced", configMap("settings", "a: next"));
@@ -311,6 +315,47 @@ class KubeRevertIT {
         assertThat(site.follow(run, "persistentvolumeclaims/disk").expect(0).out())
                 .contains("Reverted 1 object");
         plane.kubectl("wait", "-n", "data", "pvc/disk", "--for=delete");
+    }
+
+    @Test
+    void neverHidesLostData() throws Exception {
+        String claim =
+                "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: disk}, spec:"
+                        + " {volumeName: %s, accessModes: [ReadWriteOnce], resources: {requests:"
+                        + " {storage: 1Mi}}}}\n";
+        site.create("lost", claim.formatted("old") + secret("db", PASSWORD));
+        long start = site.mark();
+        plane.kubectl("delete", "-n", "lost", "pvc/disk");
+        site.apply("kube-controller-manager", "lost", claim.formatted("empty"));
+        site.apply(BAD, "lost", widget("owner", "teeth: 1"));
+        String window = site.since(start);
+        site.patch(
+                "operator",
+                "lost",
+                "secret/db",
+                "{metadata: {ownerReferences: [{apiVersion: example.com/v1, kind: Widget, name: owner, uid: %s}]}}"
+                        .formatted(site.get("lost", "widget/owner").at("/metadata/uid")));
+
+        CommandRun withoutKey =
+                quorate.run(
+                        "kube",
+                        "revert",
+                        "-c",
+                        "prod",
+                        "--kubeconfig",
+                        plane.kubeconfig().toString(),
+                        "-n",
+                        "lost",
+                        "--revisions",
+                        window,
+                        "--confirm",
+                        "prod");
+
+        assertThat(withoutKey.expect(3).out())
+                .contains(
+                        "Nothing was changed.",
+                        "a new PVC has this name",
+                        "it may own secrets/db in namespace lost, which cannot be read");
     }
 
     @Test

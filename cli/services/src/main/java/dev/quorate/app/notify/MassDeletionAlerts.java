@@ -127,12 +127,29 @@ public final class MassDeletionAlerts {
             lines.add(
                     "To preview the undo of all deletions up to the end of that minute,"
                             + " including intended ones:");
-            Remedy revert =
-                    cluster.spec().isKubeadm()
-                            ? Subcommand.KUBE_REVERT.on(state.name()).with("--deleted")
-                            : Subcommand.REVERT.on(state.name()).with("--deleted", "");
-            String revisions = spike.firstRevision() + "-" + spike.lastRevision();
-            lines.add(remedies.render(revert.with("--revisions", revisions, "--dry-run")).text());
+            List<String> window =
+                    List.of(
+                            "--revisions",
+                            spike.firstRevision() + "-" + spike.lastRevision(),
+                            "--dry-run");
+            // Without the keys, only the installation can tell whether Kubernetes uses the cluster.
+            if (!cluster.spec().isKubeadm()) {
+                lines.add(
+                        remedies.render(
+                                        Subcommand.REVERT
+                                                .on(state.name())
+                                                .with("--deleted", "")
+                                                .withAll(window))
+                                .text());
+                lines.add("For Kubernetes objects:");
+            }
+            lines.add(
+                    remedies.render(
+                                    Subcommand.KUBE_REVERT
+                                            .on(state.name())
+                                            .with("--deleted")
+                                            .withAll(window))
+                            .text());
             return String.join("\n", lines);
         }
     }

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /// Re-creates backed-up objects through the API server. Existing objects are left as they are.
 ///
@@ -241,6 +242,14 @@ public final class ObjectRestorer {
                         ObjectOutcome.of(step.key, step.action, step.detail, step.warnings)));
     }
 
+    /// Returns the objects that were created, including those that have failed afterward.
+    public Set<ResourceKey> created() {
+        return steps.stream()
+                .filter(step -> step.created)
+                .map(step -> step.key)
+                .collect(Collectors.toSet());
+    }
+
     /// Returns the commands that remove the causes of failures.
     public List<Remedy> remedies() {
         return List.copyOf(remedies);
@@ -328,6 +337,7 @@ public final class ObjectRestorer {
         }
         if (response.ok()) {
             step.action = Action.CREATED;
+            step.created = true;
             step.ownersPending = lacksOwnerReferences(step.body);
             step.handover = new ObjectStep.Handover(response.body(), step.storedOwners());
         } else if (response.alreadyExists()) {

@@ -30,6 +30,7 @@ final class ObjectStep {
     Action action = Action.CREATE;
     String detail = "";
     boolean ownersPending;
+    boolean created;
     JsonNode liveOwners = MissingNode.getInstance();
 
     /// The volume to bind a PVC to, as it was when the plan was made.

@@ -16,8 +16,10 @@ public record ChangeAuthor(Optional<String> writer, boolean controller) {
     public static final ChangeAuthor UNKNOWN = new ChangeAuthor(Optional.empty(), false);
 
     public static final ChangeAuthor SOME_CONTROLLER = new ChangeAuthor(Optional.empty(), true);
+
+    /// k3s runs all of them in one process, under its own name.
     private static final Set<String> CONTROLLERS =
-            Set.of("kube-controller-manager", "kube-scheduler", "kubelet", "kube-apiserver");
+            Set.of("kube-controller-manager", "kube-scheduler", "kubelet", "kube-apiserver", "k3s");
 
     public static ChangeAuthor ofCreation(JsonNode object) {
         return of(FieldOwners.of(object).all());

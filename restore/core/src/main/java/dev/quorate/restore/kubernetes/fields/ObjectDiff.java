@@ -66,7 +66,10 @@ public final class ObjectDiff {
         if (content.path("metadata") instanceof ObjectNode metadata) {
             metadata.remove(NOT_CONTENT);
         }
-        removeNulls(content);
+        // In a custom resource, null can be a value, such as one that turns off a chart's default.
+        if (!content.path("apiVersion").asString("").matches("[^/]*\\.[^/]*(?<!\\.k8s\\.io)/.*")) {
+            removeNulls(content);
+        }
         return content;
     }
 

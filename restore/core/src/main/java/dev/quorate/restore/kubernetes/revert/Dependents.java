@@ -33,6 +33,10 @@ final class Dependents {
     private final Map<String, Long> owners = new HashMap<>();
 
     private final Map<ResourceKey, Dependent> dependents = new HashMap<>();
+
+    /// The creation revisions of objects that were written since, and whose owners cannot be read.
+    private final Map<ResourceKey, Long> unreadable = new HashMap<>();
+
     private @Nullable Map<String, List<Dependent>> byOwner;
 
     private record Dependent(
@@ -50,6 +54,7 @@ final class Dependents {
     void add(ResourceKey key, KeyEvent change, boolean owner) {
         byOwner = null;
         dependents.remove(key);
+        unreadable.remove(key);
         if (change.kind() == KeyEvent.Kind.DELETED
                 || !(owner || mayHaveOwner(key, change.value()))) {
             return;
@@ -58,6 +63,7 @@ final class Dependents {
         try {
             metadata = decoder.decode(change.key(), change.value()).json().path("metadata");
         } catch (UnreadableValueException _) {
+            unreadable.put(key, change.createRevision());
             return;
         }
         var object =
@@ -107,6 +113,20 @@ final class Dependents {
                 if (seen.add(dependent.uid())) {
                     pending.add(dependent.uid());
                 }
+            }
+        }
+        return Optional.empty();
+    }
+
+    /// Returns an older object that the owner may have adopted, but that cannot be read.
+    Optional<ResourceKey> unreadableWithin(ResourceKey owner, String uid) {
+        long created = owners.getOrDefault(uid, 0L);
+        for (Map.Entry<ResourceKey, Long> object : unreadable.entrySet()) {
+            boolean reachable =
+                    owner.namespace().isEmpty()
+                            || owner.namespace().equals(object.getKey().namespace());
+            if (reachable && object.getValue() < created) {
+                return Optional.of(object.getKey());
             }
         }
         return Optional.empty();

@@ -120,7 +120,42 @@ record ObjectPlanner(ObjectVersions versions, KubeClient api, OnConflict policy)
                 step.decision = new ObjectDecision.Unchanged();
             }
         }
+        if (live.isPresent() && replay.deleted().isPresent() && !replay.isCreated()) {
+            checkVolume(step, replay.deleted().get(), live.get());
+        }
+        warnOfNulls(step);
         setAction(step, response.body(), replay.isCreated());
+        if (replay.isReplaced() && step.action == Action.UPDATE) {
+            step.detail = "was deleted, which has no writer, and created again";
+        }
+    }
+
+    /// A PVC that has replaced a deleted one lacks its data, whatever its other fields are.
+    private void checkVolume(RevertStep step, JsonNode deleted, JsonNode live)
+            throws InterruptedException {
+        String volume = deleted.at("/spec/volumeName").asString("");
+        if (!ObjectRules.resource(step.key()).equals("persistentvolumeclaims")
+                || volume.isEmpty()
+                || volume.equals(live.at("/spec/volumeName").asString(""))) {
+            return;
+        }
+        boolean gone = api.get(KubeClient.path("v1", "", "persistentvolumes", volume)).notFound();
+        step.decision =
+                new ObjectDecision.Fail(
+                        gone
+                                ? "a new PVC has this name, and the old volume %s was deleted"
+                                        .formatted(volume)
+                                : "a new PVC has this name, and is not bound to the old volume "
+                                        + volume);
+    }
+
+    /// In a merge patch, null removes a field.
+    private static void warnOfNulls(RevertStep step) {
+        step.warnings =
+                step.fields().stream()
+                        .filter(field -> field.after().isNull())
+                        .map(field -> field.text() + " was null, and is removed instead")
+                        .toList();
     }
 
     /// @param created whether the object would not exist without the selected changes
@@ -144,7 +179,7 @@ record ObjectPlanner(ObjectVersions versions, KubeClient api, OnConflict policy)
         // No policy deletes such an object, so its conflict need not stop the others.
         boolean deletable =
                 step.action == Action.DELETE || (step.action == Action.CONFLICT && created);
-        if (deletable && !versions.scope().names(step.key())) {
+        if (deletable && !versions.scope().namesAlone(step.key())) {
             reasonToKeep(step, live)
                     .ifPresent(reason -> {
                         step.conflict = Optional.empty();
@@ -167,6 +202,11 @@ record ObjectPlanner(ObjectVersions versions, KubeClient api, OnConflict policy)
         }
         if (versions.laterChangesUnknown()) {
             return Optional.of("it may have become an owner in a gap of the backups");
+        }
+        Optional<ResourceKey> unreadable = versions.dependents().unreadableWithin(key, step.uid);
+        if (unreadable.isPresent()) {
+            return Optional.of(
+                    "it may own %s, which cannot be read".formatted(unreadable.get().text()));
         }
         return versions.dependents()
                 .withData(step.uid)

@@ -37,6 +37,7 @@ public final class ObjectReplay {
     private boolean terminating;
     private boolean deletionBeganEarlier;
     private boolean deletionSelected;
+    private boolean replaced;
     private long deletionEndedLater;
 
     /// A deletion in the window, which may turn out to be half of a replacement.
@@ -119,6 +120,9 @@ public final class ObjectReplay {
     /// The deletion has no writer, and taking back only the creation would lose the object.
     private void replace(ObjectChange deletion, ObjectChange creation) {
         heldDeletion = null;
+        replaced = true;
+        deleted = deletion.before();
+        writers.add(deletion.author().writer());
         writers.add(creation.author().writer());
         if (reverted == null) {
             reverted = new RevertedObject(deletion.before());
@@ -244,6 +248,11 @@ public final class ObjectReplay {
     /// Returns whether the object would not exist without the selected changes.
     public boolean isCreated() {
         return Objects.requireNonNull(reverted).content(true).isEmpty();
+    }
+
+    /// Returns whether a selected creation has followed a deletion.
+    public boolean isReplaced() {
+        return replaced;
     }
 
     /// Returns the version before the last selected deletion.

@@ -11,7 +11,6 @@ import dev.quorate.backup.kubernetes.UnreadableValueException;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.restore.keys.OnConflict;
 import dev.quorate.restore.kubernetes.KubeClient;
-import dev.quorate.restore.kubernetes.ObjectOutcome;
 import dev.quorate.restore.kubernetes.ObjectRestorer;
 import dev.quorate.restore.kubernetes.ObjectRules;
 import dev.quorate.restore.kubernetes.ObjectSelection;
@@ -29,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -179,10 +179,11 @@ public final class ObjectRevertPlan {
     }
 
     private void takeOutcomes() {
+        Set<ResourceKey> created = restorer.created();
         restorer.forEachOutcome((key, outcome) -> {
             RevertStep step = Objects.requireNonNull(steps.get(key));
             step.warnings = outcome.warnings().stream().distinct().toList();
-            step.written = outcome.action() == ObjectOutcome.Action.CREATED;
+            step.written = created.contains(key);
             switch (outcome.action()) {
                 case CREATE, VALIDATED, CREATED -> step.set(Action.CREATE, outcome.detail());
                 case EXISTS -> step.set(Action.UNCHANGED, "");

@@ -89,6 +89,12 @@ public record ObjectScope(
         return objects.stream().anyMatch(filter -> !filter.name().isEmpty() && filter.matches(key));
     }
 
+    /// Like [#names], but a name without `-n` means an object in each namespace, and so none in
+    /// particular.
+    boolean namesAlone(ResourceKey key) {
+        return names(key) && (key.namespace().isEmpty() || !namespaces.isEmpty());
+    }
+
     /// Helm writes its release as `Helm`, and its objects as `helm`.
     boolean selects(ChangeAuthor author) {
         if (writer.isEmpty()) {

@@ -9,8 +9,8 @@ import dev.quorate.restore.kubernetes.revert.RevertStep.Action;
 import tools.jackson.databind.node.ObjectNode;
 
 import java.io.IOException;
-import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Patches or deletes one object, on the condition that it is still as the plan saw it. Controllers
 /// change the version all the time, so a changed object is planned again, and is written if the
@@ -95,7 +95,13 @@ record ObjectWriter(ObjectPlanner planner) {
         Optional<String> problem =
                 OwnerPatch.apply(planner.api(), step.path, written.body(), wanted);
         if (problem.isPresent()) {
-            step.warnings = List.of("its fields did not return to their owners: " + problem.get());
+            step.warnings =
+                    Stream.concat(
+                                    step.warnings.stream(),
+                                    Stream.of(
+                                            "its fields did not return to their owners: "
+                                                    + problem.get()))
+                            .toList();
         }
     }
 }

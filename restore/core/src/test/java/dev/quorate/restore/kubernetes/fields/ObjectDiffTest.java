@@ -132,4 +132,17 @@ class ObjectDiffTest {
                                 json("{data: {a: 1, b: 2}, list: [1, 2]}")))
                 .isEqualTo(json("{data: {b: 2, c: null}, list: [1, 2]}"));
     }
+
+    @Test
+    void onlyACustomResourceKeepsItsNulls() {
+        assertThat(
+                        ObjectDiff.content(json("{apiVersion: 'apps/v1', spec: {a: null}}"))
+                                .path("spec"))
+                .isEmpty();
+        assertThat(
+                        ObjectDiff.content(json("{apiVersion: 'example.com/v1', spec: {a: null}}"))
+                                .at("/spec/a")
+                                .isNull())
+                .isTrue();
+    }
 }
