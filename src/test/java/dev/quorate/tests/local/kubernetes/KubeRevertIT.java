@@ -442,7 +442,8 @@ class KubeRevertIT {
 
     @Test
     void helmUpgradesAgainAfterABadUpgradeIsReverted() throws Exception {
-        Path chart = Files.createDirectories(directory.resolve("chart/templates")).getParent();
+        Path chart = directory.resolve("chart");
+        Files.createDirectories(chart.resolve("templates"));
         Files.writeString(
                 chart.resolve("Chart.yaml"), "{apiVersion: v2, name: app, version: 1.0.0}");
         Files.writeString(
