@@ -764,6 +764,8 @@
                     <artifactId>maven-failsafe-plugin</artifactId>
                     <version>3.7.0</version>
                     <configuration>
+                        <!-- The plugin no longer reads this property itself. -->
+                        <skipTests>${skipTests}</skipTests>
                         <!-- These tests mostly wait, so several forks finish sooner. -->
                         <forkCount>${tests.forks}</forkCount>
                         <argLine>${test.jvm.arguments}</argLine>
