@@ -113,6 +113,21 @@ class RevertScenariosTest {
     }
 
     @Test
+    void warnsOfChangesThatMayBeSecondsOlderThanTheWindow() throws IOException {
+        play(day -> {
+            day.put("/app/a", "good");
+            day.site.pass(5);
+            Instant since = day.site.now();
+            day.put("/app/b", "bad");
+            day.backUp();
+
+            CommandRun plan = day.revert("--prefix /app/ --since %s --until now --dry-run", since);
+
+            assertThat(plan.expect(0).err()).contains("before --since");
+        });
+    }
+
+    @Test
     void ambiguousTimesGetTheNarrowestAndTheWidestWindow() throws IOException {
         play(day -> {
             long early = day.put("/app/a", "good");

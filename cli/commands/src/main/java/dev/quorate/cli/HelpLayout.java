@@ -155,7 +155,7 @@ final class HelpLayout {
                     "(restore|kube) .* --(store|identity|output)",
                     "restore .* --etcd-version",
                     "revert --(store|identity|output|operation)",
-                    "kube revert --(context|show-secrets|include-unknown|encryption-config)",
+                    "kube revert --(context|show-secrets|include-unknown)",
                     "kube diff --(before-delete|from-backup|to-backup|from-time|to-time|latest)",
                     "cluster adopt"
                         + " --(signing-key|deployment|context|installation|file|confirm|output)");
