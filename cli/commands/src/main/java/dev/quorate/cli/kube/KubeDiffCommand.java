@@ -206,13 +206,10 @@ public final class KubeDiffCommand extends ObjectCommand {
     }
 
     private void requireOrderedWindow(RestoreTarget earlier, RestoreTarget later) {
-        if (start.since != null
-                && earlier instanceof RestoreTarget.Time(Instant since, _)
-                && later instanceof RestoreTarget.Time(Instant until, _)
-                && until.isBefore(since)) {
+        if (start.since != null && later.time().isBefore(earlier.time())) {
             throw usageError(
                     "the window ends at %s, before --since %s"
-                            .formatted(Text.time(until), start.since));
+                            .formatted(Text.time(later.time()), start.since));
         }
     }
 

@@ -2,7 +2,7 @@ package dev.quorate.cli.kube;
 
 import dev.quorate.backup.kubernetes.LabelSelector;
 import dev.quorate.backup.kubernetes.ObjectFilter;
-import dev.quorate.restore.kubernetes.revert.ObjectScope;
+import dev.quorate.restore.kubernetes.ObjectScope;
 
 import org.jspecify.annotations.Nullable;
 

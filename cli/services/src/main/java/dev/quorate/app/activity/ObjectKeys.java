@@ -4,7 +4,7 @@ import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.kubernetes.ObjectFilter;
 import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.restore.kubernetes.ObjectRules;
-import dev.quorate.restore.kubernetes.revert.ObjectScope;
+import dev.quorate.restore.kubernetes.ObjectScope;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -33,7 +33,7 @@ import dev.quorate.backup.inspect.TimelinePart;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.release.Machine;
-import dev.quorate.restore.kubernetes.revert.ObjectScope;
+import dev.quorate.restore.kubernetes.ObjectScope;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.revert.RevertWindow;
 

@@ -18,7 +18,7 @@ import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.Timeline.LineageHistory;
 import dev.quorate.backup.inspect.TimelinePart;
-import dev.quorate.restore.kubernetes.revert.ObjectScope;
+import dev.quorate.restore.kubernetes.ObjectScope;
 import dev.quorate.restore.revert.RevertCommands;
 import dev.quorate.restore.revert.RevertWindow;
 

@@ -10,7 +10,6 @@ import dev.quorate.backup.kubernetes.ObjectFilter;
 import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.restore.kubernetes.IncidentDetector.Deletion;
 import dev.quorate.restore.kubernetes.IncidentDetector.Incident;
-import dev.quorate.restore.kubernetes.revert.ObjectScope;
 
 import java.time.Instant;
 import java.util.List;

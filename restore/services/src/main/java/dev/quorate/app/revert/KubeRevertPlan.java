@@ -8,8 +8,8 @@ import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.restore.keys.OnConflict;
 import dev.quorate.restore.kubernetes.KubeClient;
+import dev.quorate.restore.kubernetes.ObjectScope;
 import dev.quorate.restore.kubernetes.revert.ObjectRevertPlan;
-import dev.quorate.restore.kubernetes.revert.ObjectScope;
 import dev.quorate.restore.kubernetes.revert.ObjectVersions;
 import dev.quorate.restore.kubernetes.revert.RevertStep;
 

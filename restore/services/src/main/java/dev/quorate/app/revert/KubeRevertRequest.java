@@ -4,7 +4,7 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.app.kube.ObjectPresenter;
 import dev.quorate.restore.keys.OnConflict;
-import dev.quorate.restore.kubernetes.revert.ObjectScope;
+import dev.quorate.restore.kubernetes.ObjectScope;
 import dev.quorate.restore.revert.RevertCommands;
 
 import java.util.List;

@@ -2,6 +2,7 @@ package dev.quorate.restore.kubernetes.revert;
 
 import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
+import dev.quorate.backup.kubernetes.ObjectGuard;
 import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
 import dev.quorate.restore.kubernetes.ObjectRules;
@@ -61,7 +62,9 @@ final class Dependents {
         }
         JsonNode metadata;
         try {
-            metadata = decoder.decode(change.key(), change.value()).json().path("metadata");
+            metadata =
+                    ObjectGuard.call(() ->
+                            decoder.decode(change.key(), change.value()).json().path("metadata"));
         } catch (UnreadableValueException _) {
             unreadable.put(key, change.createRevision());
             return;

@@ -2,6 +2,7 @@ package dev.quorate.restore.kubernetes.revert;
 
 import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.restore.kubernetes.ObjectRules;
+import dev.quorate.restore.kubernetes.ObjectScope;
 import dev.quorate.restore.kubernetes.fields.FieldDifference;
 import dev.quorate.restore.kubernetes.fields.FieldOwners;
 import dev.quorate.restore.kubernetes.fields.ObjectDiff;

@@ -4,12 +4,14 @@ import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.kubernetes.DecodedObject;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
+import dev.quorate.backup.kubernetes.ObjectGuard;
 import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
 import dev.quorate.backup.snapshot.rebuild.Rebuild;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.restore.kubernetes.ObjectRules;
+import dev.quorate.restore.kubernetes.ObjectScope;
 import dev.quorate.restore.revert.ChangeCollector;
 
 import org.jspecify.annotations.Nullable;
@@ -197,7 +199,8 @@ public final class ObjectVersions implements ChangeCollector {
 
     private Optional<String> uid(byte[] key, byte[] value) {
         try {
-            return decoder.decode(key, value).json().at("/metadata/uid").stringValueOpt();
+            return ObjectGuard.call(
+                    () -> decoder.decode(key, value).json().at("/metadata/uid").stringValueOpt());
         } catch (UnreadableValueException _) {
             return Optional.empty();
         }

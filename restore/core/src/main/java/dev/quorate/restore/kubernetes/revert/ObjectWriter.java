@@ -1,5 +1,6 @@
 package dev.quorate.restore.kubernetes.revert;
 
+import dev.quorate.backup.kubernetes.ObjectGuard;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
 import dev.quorate.restore.kubernetes.KubeClient;
 import dev.quorate.restore.kubernetes.OwnerPatch;
@@ -74,7 +75,11 @@ record ObjectWriter(ObjectPlanner planner) {
     private RevertStep planAgain(RevertStep step) throws IOException, InterruptedException {
         var again = new RevertStep(step.log);
         try {
-            planner.decide(again, planner.replay(step.log).orElseThrow());
+            ObjectReplay replay = ObjectGuard.call(() -> planner.replay(step.log)).orElseThrow();
+            ObjectGuard.call(() -> {
+                planner.decide(again, replay);
+                return again;
+            });
         } catch (UnreadableValueException unreadable) {
             again.set(Action.FAIL, unreadable.reason());
         }

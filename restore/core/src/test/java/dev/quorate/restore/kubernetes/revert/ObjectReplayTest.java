@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.kubernetes.LabelSelector;
 import dev.quorate.backup.kubernetes.ResourceKey;
+import dev.quorate.restore.kubernetes.ObjectScope;
 import dev.quorate.restore.kubernetes.fields.FieldOwners;
 import dev.quorate.restore.kubernetes.fields.FieldPath;
 

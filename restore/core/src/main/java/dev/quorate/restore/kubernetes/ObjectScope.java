@@ -1,10 +1,9 @@
-package dev.quorate.restore.kubernetes.revert;
+package dev.quorate.restore.kubernetes;
 
 import dev.quorate.KeyText;
 import dev.quorate.backup.kubernetes.LabelSelector;
 import dev.quorate.backup.kubernetes.ObjectFilter;
 import dev.quorate.backup.kubernetes.ResourceKey;
-import dev.quorate.restore.kubernetes.ObjectRules;
 import dev.quorate.restore.kubernetes.fields.ChangeAuthor;
 
 import java.util.ArrayList;
@@ -91,12 +90,12 @@ public record ObjectScope(
 
     /// Like [#names], but a name without `-n` means an object in each namespace, and so none in
     /// particular.
-    boolean namesAlone(ResourceKey key) {
+    public boolean namesAlone(ResourceKey key) {
         return names(key) && (key.namespace().isEmpty() || !namespaces.isEmpty());
     }
 
     /// Helm writes its release as `Helm`, and its objects as `helm`.
-    boolean selects(ChangeAuthor author) {
+    public boolean selects(ChangeAuthor author) {
         if (writer.isEmpty()) {
             return true;
         }
