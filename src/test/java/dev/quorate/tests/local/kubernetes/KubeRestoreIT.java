@@ -1018,9 +1018,9 @@ class KubeRestoreIT {
                 "{\"status\": " + status + "}");
     }
 
-    /// Runs a revert that Quorate suggested, and lets it write.
+    /// Runs a revert or a restore that Quorate suggested, and lets it write.
     private static CommandRun run(String suggested) {
-        assertThat(suggested).startsWith("quorate kube revert ");
+        assertThat(suggested).matches("quorate kube (revert|restore) .*");
         String command =
                 "%s --yes --kubeconfig %s --encryption-config %s"
                         .formatted(
