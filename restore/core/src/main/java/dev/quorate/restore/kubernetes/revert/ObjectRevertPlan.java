@@ -165,8 +165,14 @@ public final class ObjectRevertPlan {
         for (RevertStep step : ordered) {
             if (step.action == Action.CREATE
                     && step.decision instanceof ObjectDecision.Create(ObjectNode object)) {
-                entries.add(
-                        ObjectSelection.Entry.of(step.key(), new DecodedObject(object, List.of())));
+                try {
+                    entries.add(
+                            ObjectGuard.call(() ->
+                                    ObjectSelection.Entry.of(
+                                            step.key(), new DecodedObject(object, List.of()))));
+                } catch (UnreadableValueException odd) {
+                    step.set(Action.FAIL, odd.reason());
+                }
             }
         }
         restorer =
