@@ -196,7 +196,7 @@ class ImageIT {
                         assertThat(Guide.type(host, guide.script("Check the status")).out())
                                 .contains("HEALTHY", "running (pid 1)"));
         host.succeed(etcdctl + "del by-dev/meta/key");
-        Guide.type(host, guide.with("REVISION", 2).script("Restore keys")).expect(0);
+        Guide.type(host, guide.with("REVISIONS", 3).script("Restore keys")).expect(0);
 
         assertThat(host.succeed(etcdctl + "get by-dev/meta/key")).contains("value");
         host.succeed("cd; docker-compose down");

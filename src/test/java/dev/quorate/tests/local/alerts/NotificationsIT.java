@@ -333,8 +333,11 @@ class NotificationsIT {
         var found = quorate.succeed(arguments(advice.getFirst()));
         assertThat(found.err())
                 .contains("quorate revert -c prod --deleted /orders/ --revisions 3  #");
-        var preview = quorate.succeed(arguments(advice.getLast()));
         assertThat(advice.getLast())
+                .isEqualTo("quorate kube revert -c prod --deleted --revisions 3-3 --dry-run");
+        String revert = advice.get(advice.size() - 3);
+        var preview = quorate.succeed(arguments(revert));
+        assertThat(revert)
                 .isEqualTo("quorate revert -c prod --deleted '' --revisions 3-3 --dry-run");
         assertThat(preview.out() + preview.err()).contains("/orders/", "120");
         assertThat(quorate.run("cluster", "status", "-c", "prod").out()).contains("HEALTHY");

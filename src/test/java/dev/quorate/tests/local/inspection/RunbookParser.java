@@ -44,6 +44,8 @@ final class RunbookParser {
     /// Appends `--help`, so that the options are parsed but the command does not run.
     static String[] helpOf(List<String> command) {
         var words = new ArrayList<>(command);
+        // A range is parsed before the help is shown.
+        words.replaceAll(word -> word.equals("RANGE") ? "2-3" : word);
         words.add("--help");
         return words.toArray(String[]::new);
     }
