@@ -45,7 +45,7 @@ import java.util.stream.Stream;
         name = "revert",
         description = {
             "Take back the changes in a window of time or revisions, and keep all others",
-            "Each selected key returns to its state before the window, whoever changed it. A key"
+            "Each selected key returns to its state before the window, for all clients. A key"
                     + " that was changed later is a conflict, and keys with a lease are left alone."
                     + " Exits with code 3 if another client changed a key during the revert."
         },

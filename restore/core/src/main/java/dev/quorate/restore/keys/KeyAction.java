@@ -2,7 +2,7 @@ package dev.quorate.restore.keys;
 
 import java.util.Locale;
 
-/// What a [KeyPlan] does with a key.
+/// The action of a [KeyPlan] for one key.
 public enum KeyAction {
     CREATE,
     UPDATE,

@@ -7,7 +7,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 import java.util.List;
 
-/// What a revert does with one object.
+/// The action of a revert for one object.
 public sealed interface ObjectDecision {
     /// The object has no selected change left to take back.
     record Unchanged() implements ObjectDecision {}

@@ -61,7 +61,7 @@ final class RevertedObject {
 
     private void followCreation(ObjectChange change, ObjectNode created) {
         if (change.author().controller() && skipping != null) {
-            // A controller's substitute for a deleted object is nobody's work.
+            // A controller's substitute for a deleted object is not a conflict.
             return;
         }
         adopt(created);
