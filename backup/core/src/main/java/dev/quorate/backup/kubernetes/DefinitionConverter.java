@@ -8,12 +8,10 @@ import java.util.List;
 /// Converts a CustomResourceDefinition to `v1`. The API server stores definitions as `v1beta1`,
 /// which is more compact (kubernetes/kubernetes#82292), but has not served that version since 1.22.
 final class DefinitionConverter {
-    private static final int COPIES_BYTES_MAX = 8 << 20;
-
     private DefinitionConverter() {}
 
     /// Converts in place. Leaves other objects unchanged.
-    static void toV1(ObjectNode json) {
+    static void toV1(ObjectNode json) throws UnreadableValueException {
         if (!json.path("apiVersion").asString("").equals("apiextensions.k8s.io/v1beta1")
                 || !(json.path("spec") instanceof ObjectNode spec)) {
             return;
@@ -29,9 +27,8 @@ final class DefinitionConverter {
                 List.of("schema", "subresources", "additionalPrinterColumns", "selectableFields")) {
             var shared = spec.remove(name);
             if (shared != null
-                    && (long) shared.toString().length() * spec.path("versions").size()
-                            > COPIES_BYTES_MAX) {
-                throw new IllegalArgumentException("too many versions");
+                    && values(shared) * spec.path("versions").size() > ObjectLimits.TOKENS_MAX) {
+                throw ObjectLimits.tooLarge();
             }
             for (var version : spec.path("versions")) {
                 if (shared != null && version instanceof ObjectNode object) {
@@ -50,6 +47,14 @@ final class DefinitionConverter {
             move(conversion, "webhookClientConfig", webhook, "clientConfig");
             move(conversion, "conversionReviewVersions", webhook, "conversionReviewVersions");
         }
+    }
+
+    private static long values(JsonNode node) {
+        long count = 1;
+        for (JsonNode child : node) {
+            count += values(child);
+        }
+        return count;
     }
 
     private static void move(JsonNode from, String oldName, JsonNode to, String newName) {

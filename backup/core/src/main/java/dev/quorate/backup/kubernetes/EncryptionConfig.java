@@ -150,7 +150,9 @@ public final class EncryptionConfig {
     }
 
     private static Matcher prefix(byte[] value) {
-        int length = Math.min(value.length, PREFIX_BYTES_MAX);
+        // Most values are not encrypted, and need no copy: they begin with `{` or `k8s\0`.
+        boolean candidate = value.length > 3 && value[0] == 'k' && value[3] == ':';
+        int length = candidate ? Math.min(value.length, PREFIX_BYTES_MAX) : 0;
         return PREFIX.matcher(new String(value, 0, length, StandardCharsets.ISO_8859_1));
     }
 

@@ -43,9 +43,21 @@ public record ObjectFilter(List<Kind> kinds, String namespace, String name) {
         }
 
         public boolean matches(ResourceKey key) {
-            return List.of(name, name + "s", name + "es", name.replaceFirst("y$", "ies"))
-                            .contains(key.resource())
-                    && matchesGroup(key);
+            return matchesResource(key.resource()) && matchesGroup(key);
+        }
+
+        /// Accepts the name and its plurals. A scan calls this for every key, so it builds no text.
+        private boolean matchesResource(String resource) {
+            int added = resource.length() - name.length();
+            if (resource.startsWith(name)) {
+                return added == 0
+                        || (added == 1 && resource.endsWith("s"))
+                        || (added == 2 && resource.endsWith("es"));
+            }
+            return added == 2
+                    && name.endsWith("y")
+                    && resource.endsWith("ies")
+                    && resource.regionMatches(0, name, 0, name.length() - 1);
         }
 
         private boolean matchesGroup(ResourceKey key) {
@@ -103,7 +115,16 @@ public record ObjectFilter(List<Kind> kinds, String namespace, String name) {
     public boolean matches(ResourceKey key) {
         return (namespace.isEmpty() || namespace.equals(key.namespace()))
                 && (name.isEmpty() || name.equals(key.name()))
-                && (kinds.isEmpty() || kinds.stream().anyMatch(kind -> kind.matches(key)));
+                && matchesKind(key);
+    }
+
+    private boolean matchesKind(ResourceKey key) {
+        for (Kind kind : kinds) {
+            if (kind.matches(key)) {
+                return true;
+            }
+        }
+        return kinds.isEmpty();
     }
 
     /// Returns the text that [#parse] accepts, as a command-line argument.

@@ -21,13 +21,15 @@ public final class ObjectGuard {
     /// @throws UnreadableValueException for any unexpected failure; the caller reports the object
     ///   and continues
     /// @throws OperatorException unchanged, because it is a deliberate refusal or an outage
+    /// @throws OutOfMemoryError unchanged. [ObjectLimits] bounds an object, so other data has
+    ///   filled the heap, and to skip an intact object would falsify the result.
     public static <T, X extends Exception> T call(Work<T, X> work)
             throws UnreadableValueException, X {
         try {
             return work.run();
         } catch (OperatorException deliberate) {
             throw deliberate;
-        } catch (RuntimeException | StackOverflowError | OutOfMemoryError | AssertionError odd) {
+        } catch (RuntimeException | StackOverflowError | AssertionError odd) {
             // The message may quote the value, which may be secret.
             throw new UnreadableValueException(
                     "the value is malformed or too complex (%s)".formatted(ErrorText.kindOf(odd)));

@@ -1,167 +1,238 @@
 package dev.quorate.backup.kubernetes;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.WireFormat;
 
 import dev.quorate.Text;
+import dev.quorate.backup.kubernetes.ProtobufSchema.Field;
+import dev.quorate.backup.kubernetes.ProtobufSchema.Message;
 
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 
 /// Converts the protobuf form of any built-in kind to the API server's JSON, using
-/// [ProtobufSchema].
+/// [ProtobufSchema]. It reads the value in place, and skips the fields that are not wanted.
 final class ProtobufDecoder {
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
     private static final DateTimeFormatter SECONDS = timeFormat("");
     private static final DateTimeFormatter MICROSECONDS = timeFormat(".SSSSSS");
+    private static final Span NOTHING = new Span(0, 0);
 
-    private final List<String> unknownFields = new ArrayList<>();
+    private final byte[] value;
+    private final Set<String> unknownFields = new LinkedHashSet<>();
 
-    private ProtobufDecoder() {}
+    /// The fields and map keys that lead to the current position. Only reports need it as text.
+    private final List<String> path = new ArrayList<>();
 
-    /// @param envelope a `runtime.Unknown` message: field 1 is the type, and field 2 is the object
-    static DecodedObject decode(byte[] envelope) throws IOException, UnreadableValueException {
-        var outer = UnknownFieldSet.parseFrom(envelope);
-        var type = UnknownFieldSet.parseFrom(bytes(outer, 1));
-        var apiVersion = bytes(type, 1).toStringUtf8();
-        var kind = bytes(type, 2).toStringUtf8();
-        if (ProtobufSchema.fields(apiVersion + "." + kind).isEmpty()) {
+    private long tokens;
+
+    /// A message or a string within the value.
+    private record Span(int offset, int length) {}
+
+    private record Envelope(String apiVersion, String kind, Message type, Span object) {}
+
+    ProtobufDecoder(byte[] value) {
+        this.value = value;
+    }
+
+    /// @param start where the envelope begins
+    DecodedObject decode(int start) throws IOException, UnreadableValueException {
+        Envelope envelope = envelope(start);
+        var json = NODES.objectNode();
+        json.put("apiVersion", envelope.apiVersion()).put("kind", envelope.kind());
+        readInto(json, envelope.type(), envelope.object());
+        return new DecodedObject(json, List.copyOf(unknownFields));
+    }
+
+    /// Decodes the kind and these fields of the metadata, which is field 1 of every kind.
+    DecodedObject decodeMetadata(int start, Set<String> fields)
+            throws IOException, UnreadableValueException {
+        Envelope envelope = envelope(start);
+        var json = NODES.objectNode().put("kind", envelope.kind());
+        ObjectNode metadata = json.putObject("metadata");
+        Field first = envelope.type().field(1);
+        if (first == null || !first.name().equals("metadata")) {
+            return new DecodedObject(json, List.of());
+        }
+        path.add(first.name());
+        Span span = bytes(envelope.object(), 1);
+        CodedInputStream in = open(span);
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            Field field = first.message().field(WireFormat.getTagFieldNumber(tag));
+            if (field != null && fields.contains(field.name())) {
+                readField(metadata, field, tag, in, span);
+            } else {
+                skip(in, tag);
+            }
+        }
+        return new DecodedObject(json, List.copyOf(unknownFields));
+    }
+
+    /// Reads a `runtime.Unknown` message: field 1 is the type, and field 2 is the object.
+    private Envelope envelope(int start) throws IOException, UnreadableValueException {
+        var outer = new Span(start, value.length - start);
+        Span type = bytes(outer, 1);
+        String apiVersion = text(bytes(type, 1));
+        String kind = text(bytes(type, 2));
+        Message message = ProtobufSchema.message(apiVersion + "." + kind);
+        if (message == null) {
             throw new UnreadableValueException(
                     Text.printable(
                             "this version of Quorate has no schema for kind %s of %s"
                                     .formatted(kind, apiVersion)));
         }
-        var decoder = new ProtobufDecoder();
-        var json = NODES.objectNode().put("apiVersion", apiVersion).put("kind", kind);
-        json.setAll(
-                decoder.message(
-                        apiVersion + "." + kind, UnknownFieldSet.parseFrom(bytes(outer, 2)), ""));
-        return new DecodedObject(json, List.copyOf(decoder.unknownFields));
+        return new Envelope(apiVersion, kind, message, bytes(outer, 2));
     }
 
-    /// @param path the position in the object; empty or ending in a period
-    private ObjectNode message(String type, UnknownFieldSet message, String path)
-            throws IOException {
-        var fields = ProtobufSchema.fields(type).orElseThrow();
-        var json = NODES.objectNode();
-        for (var stored : message.asMap().entrySet()) {
-            var field = fields.get(stored.getKey());
+    private ObjectNode readInto(ObjectNode json, Message type, Span message)
+            throws IOException, UnreadableValueException {
+        if (path.size() > ObjectLimits.DEPTH_MAX) {
+            throw ObjectLimits.tooDeep();
+        }
+        CodedInputStream in = open(message);
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            int number = WireFormat.getTagFieldNumber(tag);
+            Field field = type.field(number);
             if (field == null) {
-                unknownFields.add(path + "#" + stored.getKey());
-            } else if (field.name().equals("-")) {
-                json.setAll(
-                        message(
-                                field.type(),
-                                UnknownFieldSet.parseFrom(bytes(message, stored.getKey())),
-                                path));
+                count(1);
+                unknownFields.add(pathTo("#" + number));
+                skip(in, tag);
+            } else if (field.inlined()) {
+                requireWireType(field, tag);
+                readInto(json, field.message(), next(in, message));
             } else {
-                var value = field(field.type(), stored.getValue(), path + field.name());
-                if (!value.isNull() && !(field.omitEmpty() && isZero(value))) {
-                    json.set(field.name(), value);
-                }
+                readField(json, field, tag, in, message);
             }
         }
         return json;
     }
 
-    private JsonNode field(String type, UnknownFieldSet.Field field, String path)
-            throws IOException {
-        if (type.startsWith("[]")) {
-            return NODES.arrayNode().addAll(values(type.substring(2), field, path + "[]"));
-        }
-        if (!type.startsWith("{}")) {
-            return values(type, field, path).getLast();
-        }
-        var map = NODES.objectNode();
-        for (var encoded : field.getLengthDelimitedList()) {
-            var entry = UnknownFieldSet.parseFrom(encoded);
-            var name = bytes(entry, 1).toStringUtf8();
-            // Go omits the value of an entry if it is a nil byte slice.
-            map.set(
-                    name,
-                    entry.hasField(2)
-                            ? field(type.substring(2), entry.getField(2), path + "." + name)
-                            : NODES.stringNode(""));
-        }
-        return map;
-    }
-
-    private List<JsonNode> values(String type, UnknownFieldSet.Field field, String path)
-            throws IOException {
-        var values = new ArrayList<JsonNode>();
-        switch (type) {
-            case "bool" ->
-                    field.getVarintList()
-                            .forEach(number -> values.add(NODES.booleanNode(number != 0)));
-            case "int32", "int64" ->
-                    field.getVarintList().forEach(number -> values.add(number(number)));
-            default -> {
-                for (var encoded : field.getLengthDelimitedList()) {
-                    values.add(value(type, encoded, path));
+    /// Adds one occurrence of a field to its parent: a value, an item of a list or a map's entry.
+    private void readField(ObjectNode json, Field field, int tag, CodedInputStream in, Span message)
+            throws IOException, UnreadableValueException {
+        requireWireType(field, tag);
+        path.add(field.step());
+        switch (field.shape()) {
+            case LIST -> json.withArrayProperty(field.name()).add(read(field, in, message));
+            case MAP -> readEntry(json.withObjectProperty(field.name()), field, next(in, message));
+            case SINGLE -> {
+                JsonNode node = read(field, in, message);
+                if (node.isNull() || (field.omitEmpty() && isZero(node))) {
+                    json.remove(field.name());
+                } else {
+                    json.set(field.name(), node);
                 }
             }
         }
-        if (values.isEmpty()) {
-            throw new IOException(
-                    Text.printable("field %s is not of type %s".formatted(path, type)));
-        }
-        return values;
+        path.removeLast();
     }
 
-    private JsonNode value(String type, ByteString encoded, String path) throws IOException {
-        return switch (type) {
-            case "string" -> NODES.stringNode(encoded.toStringUtf8());
-            case "bytes" ->
-                    NODES.stringNode(Base64.getEncoder().encodeToString(encoded.toByteArray()));
-            default -> composite(type, UnknownFieldSet.parseFrom(encoded), path);
+    private void readEntry(ObjectNode map, Field field, Span entry)
+            throws IOException, UnreadableValueException {
+        String name = text(bytes(entry, 1));
+        Span encoded = bytes(entry, 2);
+        count(2);
+        path.add(name);
+        // Go omits the value of an entry if it is a nil byte slice.
+        map.set(name, encoded.equals(NOTHING) ? NODES.stringNode("") : decoded(field, encoded));
+        path.removeLast();
+    }
+
+    private JsonNode read(Field field, CodedInputStream in, Span message)
+            throws IOException, UnreadableValueException {
+        count(1);
+        return switch (field.type()) {
+            case "bool" -> NODES.booleanNode(in.readBool());
+            case "int32", "int64" -> number(in.readInt64());
+            default -> decoded(field, next(in, message));
         };
     }
 
-    /// Decodes a message as JSON. The cases are the types that have their own `MarshalJSON` in
+    /// Decodes a string or a message. The named messages have their own `MarshalJSON` in
     /// Kubernetes.
-    private JsonNode composite(String type, UnknownFieldSet message, String path)
-            throws IOException {
-        return switch (type) {
-            case "Time" -> time(message, SECONDS);
-            case "MicroTime" -> time(message, MICROSECONDS);
-            case "Quantity" -> NODES.stringNode(bytes(message, 1).toStringUtf8());
+    private JsonNode decoded(Field field, Span encoded)
+            throws IOException, UnreadableValueException {
+        return switch (field.type()) {
+            case "string" -> NODES.stringNode(text(encoded));
+            case "bytes" -> NODES.stringNode(base64(encoded));
+            case "Time" -> time(encoded, SECONDS);
+            case "MicroTime" -> time(encoded, MICROSECONDS);
+            case "Quantity" -> NODES.stringNode(text(bytes(encoded, 1)));
             case "IntOrString" ->
-                    varint(message, 1) == 0
-                            ? number(varint(message, 2))
-                            : NODES.stringNode(bytes(message, 3).toStringUtf8());
-            case "RawExtension", "FieldsV1" ->
-                    bytes(message, 1).isEmpty()
-                            ? NODES.nullNode()
-                            : ObjectDecoder.JSON.readTree(bytes(message, 1).toByteArray());
-            case "StringList" ->
-                    message.hasField(1)
-                            ? field("[]string", message.getField(1), path)
-                            : NODES.arrayNode();
-            default -> message(type, message, path + ".");
+                    varint(encoded, 1) == 0
+                            ? number(varint(encoded, 2))
+                            : NODES.stringNode(text(bytes(encoded, 3)));
+            case "RawExtension", "FieldsV1" -> embeddedJson(bytes(encoded, 1));
+            case "StringList" -> strings(encoded);
+            default -> readInto(NODES.objectNode(), field.message(), encoded);
         };
     }
 
-    private static JsonNode time(UnknownFieldSet message, DateTimeFormatter format)
-            throws IOException {
+    private JsonNode embeddedJson(Span json) throws UnreadableValueException {
+        if (json.length() == 0) {
+            return NODES.nullNode();
+        }
+        try (var parser = ObjectDecoder.JSON.createParser(value, json.offset(), json.length())) {
+            JsonNode tree = ObjectDecoder.JSON.readTree(parser);
+            count(parser.currentTokenCount());
+            return tree == null ? NODES.nullNode() : tree;
+        }
+    }
+
+    private JsonNode strings(Span list) throws IOException, UnreadableValueException {
+        var strings = NODES.arrayNode();
+        CodedInputStream in = open(list);
+        while (seek(in, 1, WireFormat.WIRETYPE_LENGTH_DELIMITED)) {
+            count(1);
+            strings.add(text(next(in, list)));
+        }
+        return strings;
+    }
+
+    private JsonNode time(Span time, DateTimeFormatter format) throws IOException {
+        if (time.length() == 0) {
+            return NODES.nullNode();
+        }
         try {
-            return message.hasField(1)
-                    ? NODES.stringNode(
-                            format.format(
-                                    Instant.ofEpochSecond(varint(message, 1), varint(message, 2))))
-                    : NODES.nullNode();
+            return NODES.stringNode(
+                    format.format(Instant.ofEpochSecond(varint(time, 1), varint(time, 2))));
         } catch (DateTimeException | ArithmeticException invalid) {
             throw new IOException("a time is out of range", invalid);
+        }
+    }
+
+    private void requireWireType(Field field, int tag) throws IOException {
+        if (WireFormat.getTagWireType(tag) != field.wireType()) {
+            throw new IOException(
+                    Text.printable(
+                            "field %s is not of type %s"
+                                    .formatted(pathTo(field.step()), field.type())));
+        }
+    }
+
+    private String pathTo(String last) {
+        return path.isEmpty() ? last : String.join(".", path) + "." + last;
+    }
+
+    private void count(long more) throws UnreadableValueException {
+        tokens += more;
+        if (tokens > ObjectLimits.TOKENS_MAX) {
+            throw ObjectLimits.tooLarge();
         }
     }
 
@@ -172,21 +243,70 @@ final class ProtobufDecoder {
     }
 
     private static boolean isZero(JsonNode value) {
-        return value.isContainer()
-                ? value.isEmpty()
-                : value.equals(NODES.stringNode(""))
-                        || value.equals(number(0))
-                        || value.equals(NODES.booleanNode(false));
+        return switch (value.getNodeType()) {
+            case STRING -> value.stringValue().isEmpty();
+            case NUMBER -> value.isInt() && value.intValue() == 0;
+            case BOOLEAN -> !value.booleanValue();
+            default -> value.isEmpty();
+        };
     }
 
-    private static ByteString bytes(UnknownFieldSet message, int number) {
-        var values = message.getField(number).getLengthDelimitedList();
-        return values.isEmpty() ? ByteString.EMPTY : values.getLast();
+    /// Returns the last value of a field, as protobuf specifies, or [#NOTHING].
+    private Span bytes(Span message, int number) throws IOException {
+        Span last = NOTHING;
+        CodedInputStream in = open(message);
+        while (seek(in, number, WireFormat.WIRETYPE_LENGTH_DELIMITED)) {
+            last = next(in, message);
+        }
+        return last;
     }
 
-    private static long varint(UnknownFieldSet message, int number) {
-        var values = message.getField(number).getVarintList();
-        return values.isEmpty() ? 0 : values.getLast();
+    private long varint(Span message, int number) throws IOException {
+        long last = 0;
+        CodedInputStream in = open(message);
+        while (seek(in, number, WireFormat.WIRETYPE_VARINT)) {
+            last = in.readInt64();
+        }
+        return last;
+    }
+
+    /// Moves to the value of the next occurrence of a field. Returns false if there is none.
+    private static boolean seek(CodedInputStream in, int number, int wireType) throws IOException {
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            if (tag == (number << 3 | wireType)) {
+                return true;
+            }
+            skip(in, tag);
+        }
+        return false;
+    }
+
+    private static void skip(CodedInputStream in, int tag) throws IOException {
+        if (!in.skipField(tag)) {
+            throw new IOException("a group ends that has not begun");
+        }
+    }
+
+    /// Passes the length-delimited value at which the stream of a message stands.
+    private static Span next(CodedInputStream in, Span message) throws IOException {
+        int length = in.readRawVarint32();
+        var span = new Span(message.offset() + in.getTotalBytesRead(), length);
+        in.skipRawBytes(length);
+        return span;
+    }
+
+    private CodedInputStream open(Span message) {
+        return CodedInputStream.newInstance(value, message.offset(), message.length());
+    }
+
+    private String text(Span span) {
+        return new String(value, span.offset(), span.length(), StandardCharsets.UTF_8);
+    }
+
+    private String base64(Span span) {
+        return Base64.getEncoder()
+                .encodeToString(
+                        Arrays.copyOfRange(value, span.offset(), span.offset() + span.length()));
     }
 
     private static DateTimeFormatter timeFormat(String fraction) {

@@ -1,13 +1,15 @@
 package dev.quorate.backup.kubernetes;
 
+import com.google.common.base.CharMatcher;
+
 import dev.quorate.Text;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /// The parts of the etcd key of a Kubernetes object.
 ///
@@ -19,11 +21,10 @@ public record ResourceKey(String group, String resource, String namespace, Strin
     private static final List<String> PREFIXES =
             List.of("/registry/", "/kubernetes.io/", "/openshift.io/");
 
-    /// The group of a custom resource always contains a dot, and a resource never does.
-    private static final Pattern KEY =
-            Pattern.compile(
-                    "(?:([^/.]+\\.[^/]+)/)?"
-                            + "(services/specs|services/endpoints|[^/.]+)/(?:([^/]+)/)?([^/]+)");
+    private static final CharMatcher SLASH = CharMatcher.is('/');
+
+    /// One more than the key of any object has.
+    private static final int PARTS_MAX = 6;
 
     /// `SpecialDefaultResourcePrefixes` in Kubernetes' `pkg/kubeapiserver`.
     private static final Map<String, String> RESOURCES =
@@ -46,27 +47,51 @@ public record ResourceKey(String group, String resource, String namespace, Strin
     /// @param prefix the `--etcd-prefix` of kube-apiserver, or empty for the usual prefixes
     static Optional<ResourceKey> parse(byte[] key, String prefix) {
         var text = new String(key, StandardCharsets.UTF_8);
-        var prefixes =
-                prefix.isEmpty() ? PREFIXES : List.of(("/" + prefix + "/").replaceAll("/+", "/"));
-        var start = prefixes.stream().filter(text::startsWith).findFirst();
-        var parts = KEY.matcher(start.map(found -> text.substring(found.length())).orElse(""));
-        if (!parts.matches()) {
+        for (String start : prefix.isEmpty() ? PREFIXES : List.of(withSlashes(prefix))) {
+            if (text.startsWith(start)) {
+                return parse(Arrays.asList(text.substring(start.length()).split("/", PARTS_MAX)));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static String withSlashes(String prefix) {
+        return "/"
+                + SLASH.trimAndCollapseFrom(prefix, '/')
+                + (SLASH.matchesAllOf(prefix) ? "" : "/");
+    }
+
+    /// Parses `[GROUP/]RESOURCE/[NAMESPACE/]NAME`. A scan calls this for every key.
+    private static Optional<ResourceKey> parse(List<String> parts) {
+        int next = 0;
+        String group = isGroup(parts.getFirst()) ? parts.get(next++) : "";
+        if (parts.size() - next < 2 || parts.contains("")) {
             return Optional.empty();
         }
-        var resource = parts.group(2);
-        var namespace = parts.group(3) == null ? "" : parts.group(3);
-        if (parts.group(1) != null) {
-            return Optional.of(
-                    new ResourceKey(parts.group(1), resource, namespace, parts.group(4)));
+        String resource = parts.get(next++);
+        if (resource.equals("services")
+                && parts.size() - next > 1
+                && RESOURCES.containsKey("services/" + parts.get(next))) {
+            resource = "services/" + parts.get(next++);
         }
-        return INTERNAL.contains(resource)
-                ? Optional.empty()
-                : Optional.of(
-                        new ResourceKey(
-                                "",
-                                RESOURCES.getOrDefault(resource, resource),
-                                namespace,
-                                parts.group(4)));
+        if (resource.contains(".") || parts.size() - next > 2) {
+            return Optional.empty();
+        }
+        String namespace = parts.size() - next == 2 ? parts.get(next) : "";
+        if (!group.isEmpty()) {
+            return Optional.of(new ResourceKey(group, resource, namespace, parts.getLast()));
+        }
+        if (INTERNAL.contains(resource)) {
+            return Optional.empty();
+        }
+        String served = RESOURCES.getOrDefault(resource, resource);
+        return Optional.of(new ResourceKey("", served, namespace, parts.getLast()));
+    }
+
+    /// The group of a custom resource always contains a dot, and a resource never does.
+    private static boolean isGroup(String part) {
+        int dot = part.indexOf('.');
+        return dot > 0 && dot < part.length() - 1;
     }
 
     /// Returns `RESOURCE` or `RESOURCE.GROUP`, as kubectl accepts it.

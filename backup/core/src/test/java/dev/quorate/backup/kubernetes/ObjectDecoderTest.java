@@ -14,6 +14,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import tools.jackson.databind.node.ObjectNode;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,6 +25,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.zip.ZipInputStream;
 
@@ -71,17 +75,75 @@ class ObjectDecoderTest {
     }
 
     @Test
-    void refusesValuesThatWouldExhaustMemoryOrFail() {
+    void decodesTheSameMetadataWithoutTheRest() throws Exception {
+        var fields = Set.of("labels", "deletionTimestamp", "ownerReferences", "generation");
+        for (var file : testdata().entrySet()) {
+            ObjectNode whole;
+            try {
+                whole = PLAIN.decode(KEY, file.getValue()).json();
+            } catch (UnreadableValueException _) {
+                assertThat(file.getKey()).endsWith(".json");
+                continue;
+            }
+            whole.retain("kind", "metadata").withObjectProperty("metadata").retain(fields);
+
+            assertThat(PLAIN.decodeMetadata(KEY, file.getValue(), fields).json())
+                    .as(file.getKey())
+                    .isEqualTo(whole);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{'kind':'A','metadata':{'uid':'u'},'spec':is not read",
+                "{'data':{'metadata':{'uid':'x'},'a':['}\\'','\\\\']},'metadata':{'uid':'u'},'kind':'A'}",
+                "{ 'kind' : 'A' , 'metadata' : { 'name' : '\\'uid\\':' , 'uid' : 'u' , 'a' : 1 } }",
+                "{'kind':'A','':0,'metadata':{'\\u0075id':'u','name':'n'},'spec':{}}",
+                "{'kind':'B','kind':'A','metadata':{'a':{'uid':'x'},'uid':'u'}}"
+            })
+    void findsTheMetadataInAnyJson(String json) throws Exception {
+        var value = bytes(json.replace('\'', '"'));
+
+        assertThat(PLAIN.decodeMetadata(KEY, value, Set.of("uid")).json())
+                .isEqualTo(
+                        ObjectDecoder.JSON.readTree(
+                                "{\"kind\":\"A\",\"metadata\":{\"uid\":\"u\"}}"));
+    }
+
+    @Test
+    void truncatedMetadataIsInvalidJson() {
+        var json = bytes("{\"kind\":\"A\",\"metadata\":{\"a\":[\"\\\\\"],\"uid\":\"u\"}");
+        for (int length = 1; length < json.length; length++) {
+            var cut = Arrays.copyOf(json, length);
+            assertThatThrownBy(() -> PLAIN.decodeMetadata(KEY, cut, Set.of("uid")))
+                    .hasMessage("invalid JSON");
+        }
+    }
+
+    @Test
+    void namesTheLimitThatAnObjectExceeds() throws Exception {
         var definition =
                 "{\"kind\": \"x\", \"metadata\": {}, \"apiVersion\":"
                         + " \"apiextensions.k8s.io/v1beta1\", \"spec\": {\"validation\": [%s0],"
                         + " \"versions\": [%s{}]}}";
+        var deep = "{\"a\":".repeat(301) + "0" + "}".repeat(301);
+        var nesting = "the object exceeds Quorate's limit of 300 levels of nesting";
+        var size = "the object exceeds Quorate's limit of 1,000,000 names, values and brackets";
 
         assertUnreadable(
-                PLAIN,
-                bytes(definition.formatted("0,".repeat(300_000), "{},".repeat(200_000))),
-                "too complex");
-        assertUnreadable(PLAIN, bytes("{\"a\":".repeat(100_000)), "invalid JSON");
+                PLAIN, bytes(definition.formatted("0,".repeat(3000), "{},".repeat(2000))), size);
+        assertUnreadable(PLAIN, bytes("{\"a\":[" + "0,".repeat(1_000_000) + "0]}"), size);
+        assertUnreadable(PLAIN, bytes(deep), nesting);
+        assertUnreadable(PLAIN, bytes("{\"" + "a".repeat(50_001) + "\":0}"), "limit of 50,000");
+        assertUnreadable(PLAIN, bytes("{\"a\":" + "1".repeat(1001) + "}"), "limit of 1,000 digits");
+
+        var finalizers = ByteString.copyFrom(bytes("r\0".repeat(1_000_001)));
+        assertUnreadable(PLAIN, envelope("v1", "Pod", field(1, finalizers)), size);
+        var data = field(2, field(1, ByteString.copyFromUtf8(deep)));
+        assertUnreadable(PLAIN, envelope("apps/v1", "ControllerRevision", data), nesting);
+        // Otherwise, an encrypted object would be reported as one that the key does not decrypt.
+        assertThat(ObjectDecoder.isPlaintext(bytes(deep))).isTrue();
     }
 
     @Test
@@ -179,6 +241,17 @@ class ObjectDecoderTest {
         "/kubernetes.io/secrets/shop/db, secrets/db in namespace shop",
         "/registry/masterleases/192.0.2.1,",
         "/registry/ranges/serviceips,",
+        "/registry/services/specs, services/specs",
+        "/registry/services/shop/web, services/web in namespace shop",
+        "/registry/services/specs/shop/web/more,",
+        "/registry/a.b/services/specs/shop/web/more,",
+        "/registry/pods/shop/web/more,",
+        "/registry/pods//web,",
+        "/registry/pods/shop/,",
+        "/registry/example.com/widgets,",
+        "/registry/example./widgets/gear,",
+        "/registry/example.com/a.b/gear,",
+        "/registry/,",
         "/registry/health,",
         "compact_rev_key,"
     })

@@ -8,20 +8,24 @@ import dev.quorate.Remedy;
 
 import org.junit.jupiter.api.Test;
 
-import java.util.List;
-
 class ObjectGuardTest {
     @Test
     void reportsErrorsWithoutTheirMessages() {
-        for (var error :
-                List.of(new StackOverflowError("secret"), new OutOfMemoryError("secret"))) {
-            assertThatExceptionOfType(UnreadableValueException.class)
-                    .isThrownBy(() ->
-                            ObjectGuard.call(() -> {
-                                throw error;
-                            }))
-                    .withMessageNotContaining("secret");
-        }
+        assertThatExceptionOfType(UnreadableValueException.class)
+                .isThrownBy(() ->
+                        ObjectGuard.call(() -> {
+                            throw new StackOverflowError("secret");
+                        }))
+                .withMessageNotContaining("secret");
+    }
+
+    @Test
+    void doesNotBlameAnObjectForAFullHeap() {
+        assertThatExceptionOfType(OutOfMemoryError.class)
+                .isThrownBy(() ->
+                        ObjectGuard.call(() -> {
+                            throw new OutOfMemoryError("Java heap space");
+                        }));
     }
 
     @Test

@@ -5,11 +5,11 @@ import dev.quorate.Subcommand;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.inspect.HistoryQuery;
-import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.kubernetes.ObjectFilter;
 import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.restore.kubernetes.IncidentDetector.Deletion;
 import dev.quorate.restore.kubernetes.IncidentDetector.Incident;
+import dev.quorate.restore.kubernetes.IncidentDetector.Position;
 
 import java.time.Instant;
 import java.util.List;
@@ -169,7 +169,7 @@ public record IncidentCommands(
         return restore(selection, deletion.began());
     }
 
-    private Remedy restore(ObjectSelection selection, KeyEvent began) {
+    private Remedy restore(ObjectSelection selection, Position began) {
         return Subcommand.KUBE_RESTORE
                 .on(cluster)
                 .withAll(selection.arguments())

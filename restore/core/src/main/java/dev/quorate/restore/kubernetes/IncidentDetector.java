@@ -1,5 +1,6 @@
 package dev.quorate.restore.kubernetes;
 
+import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.inspect.HistoryVisitor;
 import dev.quorate.backup.inspect.KeyEvent;
@@ -59,6 +60,7 @@ public final class IncidentDetector implements HistoryVisitor {
     private final Map<String, Incident> open = new HashMap<>();
     private final Map<ResourceKey, Incident> deleted = new HashMap<>();
     private final Map<ResourceKey, String> warnings = new LinkedHashMap<>();
+    private final Map<String, String> parts = new HashMap<>();
     private long routine;
     private long heartbeats;
     private boolean kubernetes;
@@ -76,7 +78,22 @@ public final class IncidentDetector implements HistoryVisitor {
             return new Traits(
                     ObjectRules.deletionRequested(object),
                     ObjectRules.controller(key, object).isPresent(),
-                    object.at("/metadata/ownerReferences").findValuesAsString("name"));
+                    object.path("metadata").path("ownerReferences").findValuesAsString("name"));
+        }
+    }
+
+    /// The place of a change in the history. A [KeyEvent] would also hold the object's value.
+    ///
+    /// @param timed false if the times bound a longer range of revisions
+    public record Position(
+            LineageId lineage, long revision, Instant notBefore, Instant notAfter, boolean timed) {
+        static Position of(KeyEvent change) {
+            return new Position(
+                    change.lineage(),
+                    change.revision(),
+                    change.notBefore(),
+                    change.notAfter(),
+                    change.timed());
         }
     }
 
@@ -86,7 +103,7 @@ public final class IncidentDetector implements HistoryVisitor {
     /// @param written the revision of the object's last earlier put, or 0 if none was searched
     /// @param requested the time in the object, if it was terminating
     public record Deletion(
-            ResourceKey key, KeyEvent began, long written, Optional<Instant> requested) {
+            ResourceKey key, Position began, long written, Optional<Instant> requested) {
         /// Returns whether the deletion may have begun before the searched changes.
         ///
         /// @param since the start of the search
@@ -105,8 +122,8 @@ public final class IncidentDetector implements HistoryVisitor {
     public static final class Incident {
         private final SequencedMap<ResourceKey, Deletion> deletions = new LinkedHashMap<>();
         private final Set<String> names = new HashSet<>();
-        private final KeyEvent first;
-        private KeyEvent lastBegan;
+        private final Position first;
+        private Position lastBegan;
         private long heartbeatsAtLastBegan;
         private long lastRevision;
         private Instant until;
@@ -115,7 +132,7 @@ public final class IncidentDetector implements HistoryVisitor {
         /// Whether an object is gone, or a namespace or a definition is being emptied.
         private boolean effective;
 
-        private Incident(KeyEvent first) {
+        private Incident(Position first) {
             this.first = first;
             this.lastBegan = first;
             this.until = first.notAfter();
@@ -131,7 +148,7 @@ public final class IncidentDetector implements HistoryVisitor {
         }
 
         /// Returns the change with which the deletion began.
-        public KeyEvent first() {
+        public Position first() {
             return first;
         }
 
@@ -205,6 +222,7 @@ public final class IncidentDetector implements HistoryVisitor {
     @Override
     public void change(KeyEvent change) {
         decoder.key(change.key())
+                .map(this::compact)
                 .ifPresent(key -> {
                     if (change.kind() == KeyEvent.Kind.DELETED) {
                         deleted(key, change);
@@ -212,6 +230,16 @@ public final class IncidentDetector implements HistoryVisitor {
                         written(key, change);
                     }
                 });
+    }
+
+    /// Returns a key that shares its repeated parts with the other keys that are held.
+    private ResourceKey compact(ResourceKey key) {
+        return new ResourceKey(
+                shared(key.group()), shared(key.resource()), shared(key.namespace()), key.name());
+    }
+
+    private String shared(String part) {
+        return parts.computeIfAbsent(part, first -> first);
     }
 
     private void written(ResourceKey key, KeyEvent change) {
@@ -222,19 +250,8 @@ public final class IncidentDetector implements HistoryVisitor {
         if (ObjectRules.isTransient(key)) {
             return;
         }
-        // Each `helm upgrade` deletes the Secret of the oldest release just before it adds one.
-        var release = HELM_RELEASE.matcher(key.name());
-        var last = open.get(key.namespace());
-        if (change.kind() == KeyEvent.Kind.CREATED
-                && release.matches()
-                && last != null
-                && last.deletions.size() == 1) {
-            var old = HELM_RELEASE.matcher(last.objects().getFirst().name());
-            if (old.matches()
-                    && old.group(1).equals(release.group(1))
-                    && Integer.parseInt(old.group(2)) < Integer.parseInt(release.group(2))) {
-                hide(last.objects().getFirst());
-            }
+        if (change.kind() == KeyEvent.Kind.CREATED) {
+            hideOlderHelmRelease(key);
         }
         // The removal of an earlier object with this name may be in a gap.
         var earlier =
@@ -242,12 +259,16 @@ public final class IncidentDetector implements HistoryVisitor {
                         ? Seen.NEVER
                         : seen.getOrDefault(key, Seen.NEVER);
         try {
-            var object = decoder.decode(change.key(), change.value());
+            var object =
+                    decoder.decodeMetadata(
+                            change.key(), change.value(), ObjectRules.DELETION_FIELDS);
             var traits = ObjectGuard.call(() -> Traits.of(key, object.json()));
             var replaced = traits.controlled() && ObjectRules.isReplica(key);
             var terminating = traits.requested().isPresent();
             var written = terminating ? earlier.written() : change.revision();
-            var now = new Seen(replaced, traits.owners(), written, terminating);
+            // The owners of a replica do not matter, because its deletion is routine.
+            List<String> owners = replaced ? List.of() : List.copyOf(traits.owners());
+            var now = new Seen(replaced, owners, written, terminating);
             if (!earlier.terminating()) {
                 seen.put(key, now);
             }
@@ -256,7 +277,7 @@ public final class IncidentDetector implements HistoryVisitor {
                 hide(key);
             }
             if (terminating && !earlier.terminating() && !replaced) {
-                begin(new Deletion(key, change, written, traits.requested()), traits.owners());
+                begin(new Deletion(key, Position.of(change), written, traits.requested()), owners);
             }
         } catch (UnreadableValueException unreadable) {
             if (!earlier.terminating()) {
@@ -269,6 +290,22 @@ public final class IncidentDetector implements HistoryVisitor {
                     && warnings.size() < WARNINGS_MAX) {
                 warnings.putIfAbsent(key, unreadable.warning(key));
             }
+        }
+    }
+
+    /// Each `helm upgrade` deletes the Secret of the oldest release just before it adds one.
+    private void hideOlderHelmRelease(ResourceKey created) {
+        var last = open.get(created.namespace());
+        if (last == null || last.deletions.size() != 1) {
+            return;
+        }
+        var release = HELM_RELEASE.matcher(created.name());
+        var old = HELM_RELEASE.matcher(last.objects().getFirst().name());
+        if (release.matches()
+                && old.matches()
+                && old.group(1).equals(release.group(1))
+                && Integer.parseInt(old.group(2)) < Integer.parseInt(release.group(2))) {
+            hide(last.objects().getFirst());
         }
     }
 
@@ -285,13 +322,15 @@ public final class IncidentDetector implements HistoryVisitor {
         }
         if (!known.terminating()) {
             Incident ofService = ObjectRules.service(key).map(deleted::get).orElse(null);
-            if (ofService != null && follows(ofService, change)) {
+            if (ofService != null && follows(ofService, Position.of(change))) {
                 // No controller replaces the Endpoints of a Service without a selector.
                 ofService.lastRevision = change.revision();
                 routine++;
                 return;
             }
-            begin(new Deletion(key, change, known.written(), Optional.empty()), known.owners());
+            begin(
+                    new Deletion(key, Position.of(change), known.written(), Optional.empty()),
+                    known.owners());
         }
         end(key, change);
     }
@@ -375,8 +414,8 @@ public final class IncidentDetector implements HistoryVisitor {
                 && follows(incident, next.began());
     }
 
-    private boolean follows(Incident incident, KeyEvent next) {
-        KeyEvent last = incident.lastBegan;
+    private boolean follows(Incident incident, Position next) {
+        Position last = incident.lastBegan;
         if (last.timed() && next.timed()) {
             return !last.notAfter().plus(PAUSE_MAX).isBefore(next.notAfter());
         }
@@ -385,7 +424,7 @@ public final class IncidentDetector implements HistoryVisitor {
     }
 
     /// Returns whether the garbage collector deletes an object because an owner is in the incident.
-    private static boolean collects(Incident incident, List<String> owners, KeyEvent change) {
+    private static boolean collects(Incident incident, List<String> owners, Position change) {
         return owners.stream().anyMatch(incident.names::contains)
                 && (incident.terminating
                         || !incident.until.plus(COLLECTION_MAX).isBefore(change.notBefore()));

@@ -174,7 +174,8 @@ public record ObjectDeletionSearch(KeyHistory history, ObjectDecoder decoder) {
     }
 
     private Optional<Instant> requested(KeyEvent change) throws UnreadableValueException {
-        var object = decoder.decode(change.key(), change.value());
+        var object =
+                decoder.decodeMetadata(change.key(), change.value(), ObjectRules.DELETION_FIELDS);
         return ObjectGuard.call(() -> ObjectRules.deletionRequested(object.json()));
     }
 

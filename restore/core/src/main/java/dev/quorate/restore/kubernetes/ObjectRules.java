@@ -33,6 +33,8 @@ public final class ObjectRules {
     private static final Set<String> REPLICAS =
             Set.of("pods", "replicasets", "controllerrevisions", "jobs", "endpointslices");
 
+    private static final Set<String> CONTAINERS = Set.of("namespaces", "customresourcedefinitions");
+
     /// A controller would re-create these with other contents, or not at all.
     private static final Set<String> DATA =
             Set.of("namespaces", "secrets", "configmaps", "persistentvolumeclaims");
@@ -64,6 +66,10 @@ public final class ObjectRules {
                     "cronjobs",
                     "resourcequotas");
 
+    /// The fields of the metadata that tell when and why an object is deleted.
+    static final Set<String> DELETION_FIELDS =
+            Set.of("deletionTimestamp", "deletionGracePeriodSeconds", "ownerReferences");
+
     private static final Instant TIME_MAX = Instant.parse("9999-12-31T23:59:59Z");
     private static final Pattern NODE_PORT = Pattern.compile("\\.nodePort: Invalid value: (\\d+)");
 
@@ -88,7 +94,7 @@ public final class ObjectRules {
 
     /// Returns whether deleting the object deletes the objects in it, or of its kind.
     public static boolean isContainer(ResourceKey key) {
-        return resource(key).matches("namespaces|customresourcedefinitions");
+        return CONTAINERS.contains(resource(key));
     }
 
     static ResourceKey definition(ResourceKey key) {
@@ -109,8 +115,9 @@ public final class ObjectRules {
     }
 
     public static boolean isTransient(ResourceKey key) {
-        return TRANSIENT.contains(resource(key))
-                || (resource(key).equals("configmaps") && key.name().equals("kube-root-ca.crt"));
+        String resource = resource(key);
+        return TRANSIENT.contains(resource)
+                || (resource.equals("configmaps") && key.name().equals("kube-root-ca.crt"));
     }
 
     /// Returns whether an object has done its work, which creating it again would repeat.
@@ -136,7 +143,8 @@ public final class ObjectRules {
 
     /// Returns the reference to the controller that is expected to create the object again.
     public static Optional<JsonNode> controller(ResourceKey key, JsonNode object) {
-        return object.at("/metadata/ownerReferences")
+        return object.path("metadata")
+                .path("ownerReferences")
                 .valueStream()
                 .filter(owner ->
                         owner.path("controller").asBoolean(false) && !DATA.contains(resource(key)))
@@ -144,7 +152,7 @@ public final class ObjectRules {
     }
 
     public static boolean isTerminating(JsonNode object) {
-        return object.at("/metadata/deletionTimestamp").isString();
+        return object.path("metadata").path("deletionTimestamp").isString();
     }
 
     /// Returns when the deletion of an object was requested; empty if it is not terminating.
