@@ -1,10 +1,13 @@
 package dev.quorate.backup.inspect;
 
+import com.google.common.collect.Comparators;
+
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.format.RevisionRange;
@@ -12,15 +15,19 @@ import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Run;
 import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.log.SortedSearch;
 import dev.quorate.backup.log.segment.Segment;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Maps the revisions of each lineage to the source of their history: the archive, a snapshot, or
@@ -49,7 +56,7 @@ public record Timeline(List<LineageHistory> lineageHistories) {
     ///
     /// @param origin the source of its data, if it was restored or rolled back
     /// @param ranges contiguous ranges from its first known revision to its last
-    /// @param snapshots the snapshots with consistent timestamps, by revision
+    /// @param snapshots the snapshots with consistent timestamps, by revision and thus by time
     public record LineageHistory(
             LineageId lineage,
             Optional<LineageOrigin> origin,
@@ -64,31 +71,19 @@ public record Timeline(List<LineageHistory> lineageHistories) {
         /// those that contain it. If these contradict each other, a clock was wrong, and the bounds
         /// of the range are used.
         public TimeBounds timeBounds(long revision, TimelinePart in) {
-            var notBefore = notBefore(revision, in);
-            var notAfter = notAfter(revision, in);
+            int lacking =
+                    SortedSearch.countWhile(snapshots, snapshot -> snapshot.revision() < revision);
+            Instant notBefore = in.notBefore();
+            if (lacking > 0) {
+                notBefore = Comparators.max(notBefore, snapshots.get(lacking - 1).takenAt());
+            }
+            Instant notAfter = in.notAfter();
+            if (lacking < snapshots.size()) {
+                notAfter = Comparators.min(notAfter, snapshots.get(lacking).takenAt());
+            }
             return notBefore.isAfter(notAfter)
                     ? new TimeBounds(in.notBefore(), in.notAfter())
                     : new TimeBounds(notBefore, notAfter);
-        }
-
-        private Instant notBefore(long revision, TimelinePart in) {
-            return Stream.concat(
-                            Stream.of(in.notBefore()),
-                            snapshots.stream()
-                                    .filter(snapshot -> snapshot.revision() < revision)
-                                    .map(Manifest::takenAt))
-                    .max(Comparator.naturalOrder())
-                    .orElseThrow();
-        }
-
-        private Instant notAfter(long revision, TimelinePart in) {
-            return Stream.concat(
-                            Stream.of(in.notAfter()),
-                            snapshots.stream()
-                                    .filter(snapshot -> snapshot.revision() >= revision)
-                                    .map(Manifest::takenAt))
-                    .min(Comparator.naturalOrder())
-                    .orElseThrow();
         }
 
         public long last() {
@@ -145,6 +140,8 @@ public record Timeline(List<LineageHistory> lineageHistories) {
         /// The snapshots whose timestamps no other snapshot contradicts.
         private final List<Manifest> timely;
 
+        private final Set<BackupId> timelyIds;
+
         private final List<TimelinePart> ranges = new ArrayList<>();
 
         /// The best known time of the last change in the ranges built so far.
@@ -162,9 +159,12 @@ public record Timeline(List<LineageHistory> lineageHistories) {
                     bases.stream()
                             .map(Backup::manifest)
                             .filter(base -> base.lineage().equals(lineage))
-                            .sorted(Comparator.comparingLong(Manifest::revision))
+                            .sorted(
+                                    Comparator.comparingLong(Manifest::revision)
+                                            .thenComparing(Manifest::takenAt))
                             .toList();
-            this.timely = this.bases.stream().filter(this::isTimely).toList();
+            this.timely = timely(this.bases, now);
+            this.timelyIds = timely.stream().map(Manifest::id).collect(Collectors.toSet());
             this.runs =
                     runs.stream()
                             .filter(run -> run.lineage().equals(lineage))
@@ -207,20 +207,28 @@ public record Timeline(List<LineageHistory> lineageHistories) {
             return new LineageHistory(lineage, origin, ranges, timely);
         }
 
-        /// Returns whether the snapshot's time is past, and no other snapshot contradicts it.
+        /// Returns the snapshots whose time is past, and in order with those of all others.
         /// Snapshots with future timestamps say nothing about the others.
-        private boolean isTimely(Manifest base) {
-            return !base.takenAt().isAfter(now)
-                    && bases.stream()
-                            .filter(other -> !other.takenAt().isAfter(now))
-                            .noneMatch(other -> contradict(base, other));
-        }
-
-        /// Returns true if the snapshot with the higher revision has the earlier timestamp.
-        private static boolean contradict(Manifest one, Manifest other) {
-            return (one.revision() > other.revision() && one.takenAt().isBefore(other.takenAt()))
-                    || (one.revision() < other.revision()
-                            && one.takenAt().isAfter(other.takenAt()));
+        ///
+        /// @param sorted by revision, and then by time
+        private static List<Manifest> timely(List<Manifest> sorted, Instant now) {
+            List<Manifest> past =
+                    sorted.stream().filter(base -> !base.takenAt().isAfter(now)).toList();
+            var contradicted = new BitSet();
+            Instant latestBefore = Instant.MIN;
+            for (int i = 0; i < past.size(); i++) {
+                contradicted.set(i, past.get(i).takenAt().isBefore(latestBefore));
+                latestBefore = Comparators.max(latestBefore, past.get(i).takenAt());
+            }
+            var timely = new ArrayList<Manifest>();
+            Instant earliestAfter = Instant.MAX;
+            for (int i = past.size() - 1; i >= 0; i--) {
+                if (!contradicted.get(i) && !past.get(i).takenAt().isAfter(earliestAfter)) {
+                    timely.add(past.get(i));
+                }
+                earliestAfter = Comparators.min(earliestAfter, past.get(i).takenAt());
+            }
+            return List.copyOf(timely.reversed());
         }
 
         /// Returns the first revision of a lineage that continues, or is bumped above, the
@@ -290,7 +298,7 @@ public record Timeline(List<LineageHistory> lineageHistories) {
 
         private TimelinePart stored(Manifest base, long first, long last) {
             var before = reached;
-            if (timely.contains(base) && !base.takenAt().isBefore(before)) {
+            if (timelyIds.contains(base.id()) && !base.takenAt().isBefore(before)) {
                 reached = base.takenAt();
                 return new TimelinePart.Stored(
                         new RevisionRange(lineage, first, last), before, reached, base);

@@ -1,5 +1,7 @@
 package dev.quorate.backup.log;
 
+import com.google.common.collect.Iterables;
+
 import dev.quorate.backup.catalog.ArchiveMatch;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
@@ -13,17 +15,37 @@ import dev.quorate.backup.log.LogCatalog.Run;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /// Tells from the catalogs alone how far snapshots confirm the archive. It needs no identity.
 ///
 /// The archive's keyspace digest is known here at both ends of each segment, and wherever an
 /// archiver has recorded an [ArchiveMatch].
-///
-/// @param snapshots the snapshots that count as evidence
-public record ArchiveEvidence(List<Manifest> snapshots, LogCatalog log) {
+public final class ArchiveEvidence {
+    private final List<Manifest> snapshots;
+    private final LogCatalog log;
+    private final NavigableMap<Long, List<Manifest>> snapshotsByRevision;
+    private final NavigableMap<Long, List<ArchiveMatch>> matchesByRevision;
+
+    private ArchiveEvidence(List<Manifest> snapshots, LogCatalog log) {
+        this.snapshots = snapshots;
+        this.log = log;
+        this.snapshotsByRevision = byRevision(snapshots, Manifest::revision);
+        this.matchesByRevision = byRevision(log.matches(), ArchiveMatch::revision);
+    }
+
+    private static <T> NavigableMap<Long, List<T>> byRevision(
+            List<T> all, Function<T, Long> revision) {
+        return all.stream()
+                .collect(Collectors.groupingBy(revision, TreeMap::new, Collectors.toList()));
+    }
+
     public static ArchiveEvidence of(Catalog backups, LogCatalog log) {
         return new ArchiveEvidence(
                 backups.backups().stream()
@@ -34,6 +56,11 @@ public record ArchiveEvidence(List<Manifest> snapshots, LogCatalog log) {
                                 !manifest.keyspace().disputed() && !manifest.lineage().imported())
                         .toList(),
                 log);
+    }
+
+    /// Returns the snapshots that count as evidence.
+    public List<Manifest> snapshots() {
+        return snapshots;
     }
 
     /// Compares a snapshot with the segments of one chain.
@@ -55,8 +82,8 @@ public record ArchiveEvidence(List<Manifest> snapshots, LogCatalog log) {
         if (revision == entry.last()) {
             digests.add(entry.segment().keyspace().after());
         }
-        for (var match : log.matches()) {
-            if (match.revision() == revision && concerns(match, entry)) {
+        for (var match : matchesByRevision.getOrDefault(revision, List.of())) {
+            if (concerns(match, entry)) {
                 digests.add(match.digest());
             }
         }
@@ -103,11 +130,12 @@ public record ArchiveEvidence(List<Manifest> snapshots, LogCatalog log) {
     public long confirmedRevision(RecoveryWindow.Range range) {
         var runs = log.runs();
         long confirmed = range.first() - 1;
+        Set<Long> inRange = Set.copyOf(range.bases());
         var bases =
                 snapshots.stream()
                         .filter(snapshot ->
                                 snapshot.lineage().equals(range.lineage())
-                                        && range.bases().contains(snapshot.revision()))
+                                        && inRange.contains(snapshot.revision()))
                         .sorted(Comparator.comparingLong(Manifest::revision))
                         .toList();
         for (var base : bases) {
@@ -125,10 +153,7 @@ public record ArchiveEvidence(List<Manifest> snapshots, LogCatalog log) {
     /// digest that the archiver has taken from a member says nothing about the earlier changes.
     private static List<Entry> withUnbrokenDigests(Run run, long after) {
         var chain = new ArrayList<Entry>();
-        for (var entry : run.segments()) {
-            if (entry.last() <= after) {
-                continue;
-            }
+        for (var entry : run.between(after, run.last())) {
             var start = entry.segment().keyspace().before();
             var previous = chain.isEmpty() ? start : chain.getLast().segment().keyspace().after();
             if (start.compare(previous) != Agreement.EQUAL) {
@@ -142,19 +167,31 @@ public record ArchiveEvidence(List<Manifest> snapshots, LogCatalog log) {
     /// Returns the known results by revision. A difference outweighs a match.
     private NavigableMap<Long, Agreement> comparisons(List<Entry> chain) {
         var results = new TreeMap<Long, Agreement>();
-        for (var match : log.matches()) {
-            if (chain.stream().anyMatch(entry -> concerns(match, entry))) {
-                results.put(match.revision(), Agreement.EQUAL);
+        var spanning = new IdentityHashMap<Manifest, List<Entry>>();
+        for (Entry entry : chain) {
+            for (ArchiveMatch match : within(entry, matchesByRevision)) {
+                if (concerns(match, entry)) {
+                    results.put(match.revision(), Agreement.EQUAL);
+                }
+            }
+            for (Manifest snapshot : within(entry, snapshotsByRevision)) {
+                spanning.computeIfAbsent(snapshot, _ -> new ArrayList<>()).add(entry);
             }
         }
-        for (var snapshot : snapshots) {
-            switch (compare(snapshot, chain)) {
+        for (var spanned : spanning.entrySet()) {
+            Manifest snapshot = spanned.getKey();
+            switch (compare(snapshot, spanned.getValue())) {
                 case EQUAL -> results.putIfAbsent(snapshot.revision(), Agreement.EQUAL);
                 case DIFFERENT -> results.put(snapshot.revision(), Agreement.DIFFERENT);
                 case NOT_COMPARABLE -> {}
             }
         }
         return results;
+    }
+
+    private static <T> Iterable<T> within(Entry entry, NavigableMap<Long, List<T>> byRevision) {
+        return Iterables.concat(
+                byRevision.subMap(entry.first() - 1, true, entry.last(), true).values());
     }
 
     /// Returns the last revision before another at which a snapshot matched a chain, or else the

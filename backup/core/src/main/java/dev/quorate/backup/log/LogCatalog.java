@@ -1,5 +1,8 @@
 package dev.quorate.backup.log;
 
+import com.google.common.base.Suppliers;
+import com.google.common.collect.ForwardingList;
+
 import dev.quorate.backup.catalog.ArchiveMatch;
 import dev.quorate.backup.catalog.AuthChange;
 import dev.quorate.backup.catalog.Gap;
@@ -26,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
@@ -54,7 +58,7 @@ public record LogCatalog(
                     .thenComparing(Entry::key);
 
     public LogCatalog {
-        segments = segments.stream().sorted(ORDER).toList();
+        segments = SortedSegments.of(segments);
         gaps =
                 gaps.stream()
                         .sorted(Comparator.comparing(Gap::lineage).thenComparingLong(Gap::first))
@@ -62,6 +66,36 @@ public record LogCatalog(
         unusable = List.copyOf(unusable);
         matches = List.copyOf(matches);
         authChanges = List.copyOf(authChanges);
+    }
+
+    /// The segments with the views that derive from them. Callers ask for a view once for each
+    /// backup, so each view is computed only once.
+    private static final class SortedSegments extends ForwardingList<Entry> {
+        private final List<Entry> entries;
+        private final Map<LineageId, List<Entry>> byLineage;
+        private final Supplier<List<Run>> runs;
+
+        private SortedSegments(List<Entry> unsorted) {
+            List<Entry> sorted = unsorted.stream().sorted(ORDER).toList();
+            entries = sorted;
+            byLineage =
+                    sorted.stream()
+                            .collect(
+                                    Collectors.groupingBy(
+                                            Entry::lineage, Collectors.toUnmodifiableList()));
+            runs = Suppliers.memoize(() -> findRuns(sorted));
+        }
+
+        static SortedSegments of(List<Entry> segments) {
+            return segments instanceof SortedSegments sorted
+                    ? sorted
+                    : new SortedSegments(segments);
+        }
+
+        @Override
+        protected List<Entry> delegate() {
+            return entries;
+        }
     }
 
     /// Creates a catalog without changes of users or roles.
@@ -100,7 +134,7 @@ public record LogCatalog(
 
     /// Returns the segments of a lineage, sorted by revision.
     public List<Entry> segments(LineageId lineage) {
-        return segments.stream().filter(entry -> entry.lineage().equals(lineage)).toList();
+        return SortedSegments.of(segments).byLineage.getOrDefault(lineage, List.of());
     }
 
     /// A stored segment, as described by its footer.
@@ -193,10 +227,15 @@ public record LogCatalog(
 
         /// Returns the segment that has one of the run's revisions.
         public Entry segmentOf(long revision) {
-            return segments.reversed().stream()
-                    .filter(entry -> entry.first() <= revision)
-                    .findFirst()
-                    .orElseThrow();
+            return segments.get(
+                    SortedSearch.countWhile(segments, entry -> entry.first() <= revision) - 1);
+        }
+
+        /// Returns the segments that end after one revision, and start no later than another.
+        public List<Entry> between(long after, long last) {
+            int from = SortedSearch.countWhile(segments, entry -> entry.last() <= after);
+            int to = SortedSearch.countWhile(segments, entry -> entry.first() <= last);
+            return segments.subList(from, Math.max(from, to));
         }
 
         /// Returns whether this run starts no later than the next revision and ends at or after the
@@ -271,6 +310,10 @@ public record LogCatalog(
     /// Returns the maximal runs. At a branch, the segment that leads furthest is chosen, and the
     /// longest one breaks a tie. Runs contained in another run of the same chain are omitted.
     public List<Run> runs() {
+        return SortedSegments.of(segments).runs.get();
+    }
+
+    private static List<Run> findRuns(List<Entry> segments) {
         var next = new HashMap<Node, Entry>();
         var reach = new HashMap<Node, Long>();
         var lastRevision = new HashSet<Node>();
@@ -283,7 +326,7 @@ public record LogCatalog(
             }
             lastRevision.add(Node.after(entry));
         }
-        return runs(next, lastRevision);
+        return followChains(segments, next, lastRevision);
     }
 
     /// Finds segments that a merged segment makes redundant, because together they form exactly its
@@ -390,10 +433,7 @@ public record LogCatalog(
     /// Returns the highest archived revision of a lineage, including revisions that retention
     /// removed. For an idle cluster, retention may have removed every segment.
     public long lastRevision(LineageId lineage) {
-        var there =
-                segments.stream()
-                        .filter(entry -> entry.lineage().equals(lineage))
-                        .mapToLong(Entry::last);
+        var there = segments(lineage).stream().mapToLong(Entry::last);
         var removed =
                 gaps.stream()
                         .filter(gap -> gap.intended() && gap.lineage().equals(lineage))
@@ -428,7 +468,8 @@ public record LogCatalog(
                 && gap.last() >= run.first() - 1;
     }
 
-    private List<Run> runs(Map<Node, Entry> next, Set<Node> lastRevision) {
+    private static List<Run> followChains(
+            List<Entry> segments, Map<Node, Entry> next, Set<Node> lastRevision) {
         // Keyed by end point: of two runs with the same end, the earlier one contains the later
         // one.
         var runs = new LinkedHashMap<Node, Run>();

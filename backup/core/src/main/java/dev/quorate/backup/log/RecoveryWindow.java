@@ -16,6 +16,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.BinaryOperator;
@@ -165,14 +166,22 @@ public record RecoveryWindow(
                             .findFirst()
                             .orElse(Instant.MIN);
             long lastKnown = lastKnownRevision(lineage, log);
+            List<Manifest> own =
+                    bases.stream()
+                            .map(Backup::manifest)
+                            .filter(base -> base.lineage().equals(lineage))
+                            .toList();
             var joined =
                     join(
-                            bases.stream()
-                                    .filter(base -> base.lineage().equals(lineage))
-                                    .map(base ->
-                                            reach(base.manifest(), runs, log, opened, lastKnown))
+                            own.stream()
+                                    .map(base -> reach(base, runs, log, opened, lastKnown))
                                     .sorted(Comparator.comparingLong(Range::first))
                                     .toList());
+            NavigableSet<Long> takenWhileArchiving =
+                    own.stream()
+                            .filter(base -> base.source().archivedRevision().isPresent())
+                            .map(Manifest::revision)
+                            .collect(Collectors.toCollection(TreeSet::new));
             ranges.addAll(joined);
             for (int i = 1; i < joined.size(); i++) {
                 Range next = joined.get(i);
@@ -183,7 +192,7 @@ public record RecoveryWindow(
                                 next.first() - 1,
                                 log.gaps())) {
                     if (hole.reasons().isEmpty()
-                            && !wasArchiving(joined.get(i - 1), next, bases, log)) {
+                            && !wasArchiving(joined.get(i - 1), next, takenWhileArchiving, log)) {
                         missing.add(
                                 new MissingRange(hole.revisions(), List.of(NOT_ARCHIVED), true));
                     } else {
@@ -206,7 +215,7 @@ public record RecoveryWindow(
     /// Returns whether the archive was, or may have been, on between two ranges. Without an
     /// archive, the revisions between two snapshots were never stored, so nothing is lost.
     private static boolean wasArchiving(
-            Range before, Range range, List<Backup> bases, LogCatalog log) {
+            Range before, Range range, NavigableSet<Long> takenWhileArchiving, LogCatalog log) {
         long firstBase = range.bases().getFirst();
         if (log.unread().any()
                 || log.segments(range.lineage()).stream()
@@ -214,12 +223,7 @@ public record RecoveryWindow(
                                 entry.last() >= before.first() && entry.first() <= firstBase)) {
             return true;
         }
-        return bases.stream()
-                .map(Backup::manifest)
-                .filter(base ->
-                        base.lineage().equals(range.lineage()) && base.revision() <= firstBase)
-                .filter(base -> base.revision() >= before.first())
-                .anyMatch(base -> base.source().archivedRevision().isPresent());
+        return !takenWhileArchiving.subSet(before.first(), firstBase + 1).isEmpty();
     }
 
     /// Returns the range that one snapshot covers: from its compact revision to the end of the run
@@ -246,31 +250,43 @@ public record RecoveryWindow(
     }
 
     private static List<Range> join(List<Range> sorted) {
-        var joined = new ArrayList<Range>();
+        var groups = new ArrayList<List<Range>>();
+        long reached = Long.MIN_VALUE;
         for (var range : sorted) {
-            var before = joined.isEmpty() ? Optional.<Range>empty() : Optional.of(joined.getLast());
-            if (before.isEmpty() || before.get().last() + 1 < range.first()) {
-                joined.add(range);
-            } else {
-                joined.set(joined.size() - 1, join(before.get(), range));
+            if (reached + 1 < range.first()) {
+                groups.add(new ArrayList<>());
             }
+            groups.getLast().add(range);
+            reached = Math.max(reached, range.last());
         }
-        return joined;
+        return groups.stream().map(RecoveryWindow::union).toList();
     }
 
-    private static Range join(Range one, Range other) {
-        var bases = new TreeSet<>(one.bases());
-        bases.addAll(other.bases());
-        var farther = one.last() >= other.last() ? one : other;
-        var oldest = one.bases().getFirst() <= other.bases().getFirst() ? one : other;
+    /// @param adjacent sorted by first revision. Of two that tie, the earlier one counts.
+    private static Range union(List<Range> adjacent) {
+        Range first = adjacent.getFirst();
+        Range farthest = first;
+        Range oldest = first;
+        Instant end = first.end();
+        var bases = new TreeSet<Long>();
+        for (Range range : adjacent) {
+            if (range.last() > farthest.last()) {
+                farthest = range;
+            }
+            if (range.bases().getFirst() < oldest.bases().getFirst()) {
+                oldest = range;
+            }
+            end = later(end, range.end());
+            bases.addAll(range.bases());
+        }
         return new Range(
-                new RevisionRange(one.lineage(), one.first(), farther.last()),
+                new RevisionRange(first.lineage(), first.first(), farthest.last()),
                 List.copyOf(bases),
                 oldest.start(),
-                farther.until(),
-                later(one.end(), other.end()),
+                farthest.until(),
+                end,
                 oldest.startsLineage(),
-                farther.endsLineage());
+                farthest.endsLineage());
     }
 
     private static Instant later(Instant one, Instant other) {

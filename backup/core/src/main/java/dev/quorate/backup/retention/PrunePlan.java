@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /// The objects that a prune removes and retains, with the reasons.
@@ -135,8 +136,8 @@ public record PrunePlan(
 
     /// Returns true if this plan removes nothing beyond what the other plan removes.
     public boolean isSubsetOf(PrunePlan other) {
-        return other.expired().containsAll(expired())
-                && other.log().removed().containsAll(log.removed())
+        return Set.copyOf(other.expired()).containsAll(expired())
+                && Set.copyOf(other.log().removed()).containsAll(log.removed())
                 && other.orphans().containsAll(orphans);
     }
 

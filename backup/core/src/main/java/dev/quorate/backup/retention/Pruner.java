@@ -45,6 +45,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -282,13 +283,14 @@ public final class Pruner {
             Map<RetentionCandidate, Backup> own,
             RetentionPlan plan,
             SegmentRetentionPlan logPlan) {
-        Catalog left = catalog;
-        for (var verdict : plan.removed()) {
-            Backup backup = own.get(verdict.backup());
-            if (backup != null) {
-                left = left.without(backup);
-            }
-        }
+        var removed = new HashSet<Backup>();
+        plan.removed()
+                .forEach(verdict -> removed.add(Objects.requireNonNull(own.get(verdict.backup()))));
+        Catalog left =
+                catalog.keeping(
+                        catalog.backups().stream()
+                                .filter(backup -> !removed.contains(backup))
+                                .toList());
         return RecoveryWindow.ofSelectable(left, segments.without(logPlan.removed()));
     }
 

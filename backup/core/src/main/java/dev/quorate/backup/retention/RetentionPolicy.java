@@ -16,8 +16,11 @@ import java.time.temporal.TemporalAdjusters;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -107,9 +110,9 @@ public record RetentionPolicy(
     /// @param all all backups of one cluster
     public RetentionPlan plan(Collection<RetentionCandidate> all, Instant now) {
         var start = windowStart(all, now);
-        var chosen = choose(List.copyOf(all), start);
+        var chosen = choose(List.copyOf(all), start, now);
         var ifAllVerified =
-                choose(all.stream().map(RetentionCandidate::asIfVerified).toList(), start);
+                choose(all.stream().map(RetentionCandidate::asIfVerified).toList(), start, now);
         return new RetentionPlan(
                 all.stream()
                         .sorted(BY_TIME)
@@ -117,14 +120,19 @@ public record RetentionPolicy(
                         .toList());
     }
 
-    private Selection choose(List<RetentionCandidate> all, Instant start) {
+    private Selection choose(List<RetentionCandidate> all, Instant start, Instant now) {
         var verified =
                 all.stream()
                         .filter(RetentionCandidate::verified)
                         .sorted(BY_TIME.reversed())
                         .toList();
+        var lineages = new HashMap<LineageId, LineageFacts>();
+        all.stream()
+                .collect(Collectors.groupingBy(RetentionCandidate::lineage))
+                .forEach(
+                        (lineage, own) -> lineages.put(lineage, factsOf(lineage, own, start, now)));
         return new Selection(
-                all,
+                lineages,
                 Set.copyOf(verified.stream().limit(keep).toList()),
                 newestOfEach(verified, daily, RetentionPolicy::day),
                 newestOfEach(verified, weekly, RetentionPolicy::week),
@@ -134,16 +142,42 @@ public record RetentionPolicy(
                         .findFirst());
     }
 
-    /// @param all the candidates
     /// @param before the newest backup from before the window, which was used to measure the
     ///   window's length
     private record Selection(
-            List<RetentionCandidate> all,
+            Map<LineageId, LineageFacts> lineages,
             Set<RetentionCandidate> newest,
             Set<RetentionCandidate> daily,
             Set<RetentionCandidate> weekly,
             Instant windowStart,
             Optional<RetentionCandidate> before) {}
+
+    /// What the verdicts on all backups of a lineage depend on.
+    ///
+    /// @param anchor the verified backup with the highest revision
+    /// @param frozen whether the newest backup is suspect
+    /// @param firstInWindow the lowest revision of a verified backup that was taken within the
+    ///   window
+    private record LineageFacts(
+            Optional<RetentionCandidate> anchor,
+            boolean frozen,
+            long firstInWindow,
+            Optional<RetentionCandidate> windowBase) {}
+
+    private LineageFacts factsOf(
+            LineageId lineage, List<RetentionCandidate> own, Instant start, Instant now) {
+        List<RetentionCandidate> verified =
+                own.stream().filter(RetentionCandidate::verified).toList();
+        return new LineageFacts(
+                verified.stream().max(BY_REVISION),
+                Collections.max(own, BY_TIME).suspect(),
+                verified.stream()
+                        .filter(candidate -> within(candidate, start, now))
+                        .mapToLong(candidate -> candidate.id().revision())
+                        .min()
+                        .orElse(Long.MAX_VALUE),
+                windowBase(lineage, own, start, now));
+    }
 
     /// Returns the start of the recovery window. Periods without backups do not count toward the
     /// window, so a clock that jumps ahead cannot expire all backups at once, even if a backup was
@@ -200,17 +234,6 @@ public record RetentionPolicy(
         return taken.isAfter(start) && !taken.isAfter(now);
     }
 
-    /// Returns true if the backup, or a verified backup with a lower revision, was taken within the
-    /// window.
-    private static boolean young(
-            RetentionCandidate one, List<RetentionCandidate> all, Instant start, Instant now) {
-        return within(one, start, now)
-                || all.stream()
-                        .filter(other -> other.lineage().equals(one.lineage()) && other.verified())
-                        .filter(other -> other.id().revision() < one.id().revision())
-                        .anyMatch(other -> within(other, start, now));
-    }
-
     private static Set<RetentionCandidate> newestOfEach(
             List<RetentionCandidate> newestFirst, int count, Function<Instant, LocalDate> period) {
         var seen = new LinkedHashMap<LocalDate, RetentionCandidate>();
@@ -251,8 +274,8 @@ public record RetentionPolicy(
 
     private Optional<Verdict> verdictToKeep(
             RetentionCandidate candidate, Selection chosen, Instant now) {
-        var all = chosen.all();
-        var anchor = anchor(candidate.lineage(), all);
+        LineageFacts lineage = Objects.requireNonNull(chosen.lineages().get(candidate.lineage()));
+        Optional<RetentionCandidate> anchor = lineage.anchor();
         if (candidate.held()) {
             return retained(candidate, "held");
         }
@@ -270,7 +293,7 @@ public record RetentionPolicy(
         if (BY_REVISION.compare(candidate, anchor.get()) > 0) {
             return retained(candidate, "its lineage has no newer verified backup");
         }
-        if (frozen(candidate.lineage(), all)) {
+        if (lineage.frozen()) {
             return retained(
                     candidate, "pruning suspended: the newest backup of its lineage is suspect");
         }
@@ -280,17 +303,17 @@ public record RetentionPolicy(
         if (candidate.id().takenAt().isAfter(now)) {
             return retained(candidate, "timestamp is in the future; a clock was wrong");
         }
-        if (young(candidate, all, chosen.windowStart(), now)) {
+        if (within(candidate, chosen.windowStart(), now)
+                || lineage.firstInWindow() < candidate.id().revision()) {
             String reason = "within the %s window".formatted(Text.age(window));
             return Optional.of(new Verdict(candidate, Disposition.WITHIN_WINDOW, reason));
         }
         if (chosen.before().equals(Optional.of(candidate))
-                || windowBase(candidate.lineage(), all, chosen.windowStart(), now)
-                        .equals(Optional.of(candidate))) {
+                || lineage.windowBase().equals(Optional.of(candidate))) {
             return retained(candidate, "base of the %s window".formatted(Text.age(window)));
         }
         if (candidate.state() == VerificationState.UNACCEPTED
-                && windowBase(candidate.lineage(), all, chosen.windowStart(), now)
+                && lineage.windowBase()
                         .filter(base -> BY_REVISION.compare(base, candidate) > 0)
                         .isEmpty()) {
             return retained(
@@ -320,20 +343,5 @@ public record RetentionPolicy(
     private String kept() {
         var kept = "the newest %d".formatted(keep);
         return daily + weekly == 0 ? kept : kept + ", not a retained daily or weekly backup";
-    }
-
-    private static Optional<RetentionCandidate> anchor(
-            LineageId lineage, List<RetentionCandidate> all) {
-        return all.stream()
-                .filter(other -> other.lineage().equals(lineage) && other.verified())
-                .max(BY_REVISION);
-    }
-
-    private static boolean frozen(LineageId lineage, List<RetentionCandidate> all) {
-        return all.stream()
-                .filter(other -> other.lineage().equals(lineage))
-                .max(BY_TIME)
-                .filter(RetentionCandidate::suspect)
-                .isPresent();
     }
 }

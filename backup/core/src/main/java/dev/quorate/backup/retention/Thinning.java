@@ -119,10 +119,6 @@ record Thinning(Map<RetentionCandidate, Backup> backups, List<Run> runs, Archive
                 .filter(run -> run.continues(to.revision()))
                 .max(Comparator.comparingLong(Run::last).thenComparingLong(run -> -run.first()))
                 .filter(run -> run.continues(from.revision()))
-                .map(run ->
-                        run.segments().stream()
-                                .filter(at ->
-                                        at.last() > from.revision() && at.first() <= to.revision())
-                                .toList());
+                .map(run -> run.between(from.revision(), to.revision()));
     }
 }

@@ -253,10 +253,10 @@ public record RestorableCatalog(StoredHistory history, HighWatermark highest, in
     }
 
     private Optional<RestoreChain> bestChain(LineageId lineage, long revision, Instant time) {
-        List<RestoreChain> chains =
-                bases(lineage).stream().flatMap(base -> anyChain(base, revision).stream()).toList();
-        if (chains.stream().anyMatch(chain -> !chain.base().lostHistory())) {
-            chains = chains.stream().filter(chain -> !chain.base().lostHistory()).toList();
+        List<Backup> bases =
+                bases(lineage).stream().filter(base -> reaches(base, revision)).toList();
+        if (bases.stream().anyMatch(base -> !base.lostHistory())) {
+            bases = bases.stream().filter(base -> !base.lostHistory()).toList();
         }
         Comparator<Backup> users =
                 Comparator.comparing(base -> base.manifest().auth(), UserEvidence.ORDER);
@@ -265,29 +265,28 @@ public record RestorableCatalog(StoredHistory history, HighWatermark highest, in
                         .thenComparing(RestorableCatalog::rank)
                         .thenComparingLong(base -> -Math.abs(base.manifest().revision() - revision))
                         .thenComparing(Backup::id);
-        Optional<RestoreChain> earlier =
-                chains.stream()
-                        .filter(chain -> !chain.startsAfter(time))
-                        .max(
-                                Comparator.comparing(
-                                        RestoreChain::base, users.thenComparing(quality)));
-        if (earlier.isPresent()) {
-            return earlier;
+        Optional<Backup> best =
+                bases.stream()
+                        .filter(base -> !RestoreChain.startsAfter(base.manifest(), revision, time))
+                        .max(users.thenComparing(quality));
+        if (best.isEmpty()) {
+            best = bases.stream().max(users.reversed().thenComparing(quality));
         }
-        return chains.stream()
-                .max(
-                        Comparator.comparing(
-                                RestoreChain::base, users.reversed().thenComparing(quality)));
+        return best.flatMap(base -> anyChain(base, revision));
+    }
+
+    private boolean reaches(Backup base, long revision) {
+        if (base.manifest().revision() < revision) {
+            return runTo(revision, base).isPresent();
+        }
+        return base.manifest().revision() == revision || hasInHistory(base, revision);
     }
 
     private Optional<RestoreChain> anyChain(Backup base, long revision) {
-        if (base.manifest().revision() <= revision) {
-            return from(base, revision);
-        }
         if (hasInHistory(base, revision)) {
             return Optional.of(new RestoreChain(base, revision, List.of()));
         }
-        return Optional.empty();
+        return from(base, revision);
     }
 
     /// Ranks `restored` as `hashkv`. A drill says no more about the contents, and ranking it higher
@@ -311,16 +310,15 @@ public record RestorableCatalog(StoredHistory history, HighWatermark highest, in
         if (from == revision) {
             return Optional.of(new RestoreChain(base, revision, List.of()));
         }
+        return runTo(revision, base)
+                .map(run -> new RestoreChain(base, revision, run.between(from, revision)));
+    }
+
+    private Optional<Run> runTo(long revision, Backup base) {
         return runs(base.lineage())
-                .filter(run -> run.continues(from) && log().reach(base.manifest(), run) >= revision)
-                .findFirst()
-                .map(run ->
-                        new RestoreChain(
-                                base,
-                                revision,
-                                run.segments().stream()
-                                        .filter(at -> at.last() > from && at.first() <= revision)
-                                        .toList()));
+                .filter(run -> run.continues(base.manifest().revision()))
+                .filter(run -> log().reach(base.manifest(), run) >= revision)
+                .findFirst();
     }
 
     /// Returns the last revision of a chain that a snapshot has confirmed.
@@ -348,8 +346,7 @@ public record RestorableCatalog(StoredHistory history, HighWatermark highest, in
         return runs(lineage)
                 .filter(run -> run.continues(revision))
                 .max(Comparator.comparingLong(Run::last))
-                .map(run ->
-                        run.segments().stream().filter(entry -> entry.last() > revision).toList())
+                .map(run -> run.between(revision, run.last()))
                 .orElse(List.of());
     }
 }

@@ -30,8 +30,12 @@ public record RestoreChain(Backup base, long revision, List<Entry> segments) {
     /// Returns whether the snapshot was taken after the revision, or after a time within it. Its
     /// users and roles may then be newer.
     boolean startsAfter(Instant time) {
-        Manifest snapshot = base.manifest();
-        return truncates() || (snapshot.revision() == revision && snapshot.takenAt().isAfter(time));
+        return startsAfter(base.manifest(), revision, time);
+    }
+
+    static boolean startsAfter(Manifest snapshot, long revision, Instant time) {
+        return snapshot.revision() > revision
+                || (snapshot.revision() == revision && snapshot.takenAt().isAfter(time));
     }
 
     /// Returns the state at the end of the last object, which may be after the revision.
