@@ -47,23 +47,43 @@ public final class ErrorHandler implements IExecutionExceptionHandler, IParamete
             return ExitCode.OUTPUT_CLOSED;
         }
         OperatorException failure =
-                Errors.toOperatorException(
-                        problem instanceof AfterOutputException late ? late.problem() : problem);
-        failure = withReserveOverride(failure, commandLine);
-        if (commandLine.getCommand() instanceof BaseCommand command) {
-            failure = failure.withRemedy(command.forSameStore(failure.remedy()));
-        }
+                explain(
+                        problem instanceof AfterOutputException late ? late.problem() : problem,
+                        commandLine);
         if (document(parsed) && !(problem instanceof AfterOutputException)) {
             print(failure, commandLine);
         }
-        err.println("error: " + printable(failure.problem()));
-        err.println("       " + printable(failure.unchanged()));
-        err.println("next:  " + printable(failure.remedy().text()));
+        printLines(failure, err);
         if (QuorateCommand.isVerbose(commandLine.getCommandSpec())) {
             problem.printStackTrace(err);
         }
         err.flush();
         return failure.failure().exitCode();
+    }
+
+    /// Returns the error with what only the command knows: what it can change, and its arguments.
+    static OperatorException explain(Throwable problem, CommandLine commandLine) {
+        OperatorException failure =
+                withReserveOverride(Errors.toOperatorException(problem), commandLine);
+        if (failure.unchanged().equals(Errors.UNKNOWN_CHANGES)) {
+            failure =
+                    failure.withUnchanged(
+                            CommandEffects.unchanged(commandLine).orElse(Errors.UNKNOWN_CHANGES));
+        }
+        if (!(commandLine.getCommand() instanceof BaseCommand command)) {
+            return failure;
+        }
+        if (failure.code() == ErrorCode.OUT_OF_MEMORY) {
+            return failure.withRemedy(command.repeatWithLargerHeap());
+        }
+        return failure.withRemedy(command.forSameStore(failure.remedy()));
+    }
+
+    static void printLines(OperatorException failure, PrintWriter err) {
+        err.println("error: " + printable(failure.problem()));
+        err.println("       " + printable(failure.unchanged()));
+        err.println("next:  " + printable(failure.remedy().text()));
+        err.flush();
     }
 
     @Override

@@ -1,9 +1,6 @@
 package dev.quorate.cli;
 
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.Text;
-import dev.quorate.app.Errors;
 import dev.quorate.app.Preloading;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
@@ -53,7 +50,7 @@ public final class Main {
     @SuppressWarnings("SystemOut") // picocli's default writer does not report a closed pipe
     public static void main(String[] args) {
         useSimpleLogger();
-        Thread.setDefaultUncaughtExceptionHandler(Main::threadFailed);
+        Thread.setDefaultUncaughtExceptionHandler(ThreadFailures::failed);
         Preloading libraries = observesCluster(args) ? Preloading.start() : Preloading.NONE;
         var environment = Environment.ofProcess();
         var notice = new WaitNotice();
@@ -65,6 +62,7 @@ public final class Main {
             libraries.await();
             requireDecoded(parsed, environment.variables());
             var command = parsed.asCommandLineList().getLast();
+            Thread.setDefaultUncaughtExceptionHandler(new ThreadFailures(command));
             if (!LONG_RUNNING.contains(command.getCommandSpec().qualifiedName())
                     && !isQuiet(command)) {
                 notice.start(command.getErr(), environment.terminal());
@@ -110,23 +108,6 @@ public final class Main {
                         parsed.asCommandLineList().getLast(), input + " " + problem);
             }
         });
-    }
-
-    /// Reports a thread's death in one line. An `Error` also ends the process, which would
-    /// otherwise hang or appear healthy without that thread. Shutdown hooks are skipped, because
-    /// the daemon's hook exits with code 0.
-    @SuppressWarnings("SystemOut") // logging may be what failed
-    private static void threadFailed(Thread thread, Throwable problem) {
-        try {
-            System.err.printf(
-                    "error: thread \"%s\" failed: %s%n",
-                    thread.getName(),
-                    Text.printable(Errors.toOperatorException(problem).problem()));
-        } finally {
-            if (problem instanceof Error) {
-                Runtime.getRuntime().halt(Failure.FAILED.exitCode());
-            }
-        }
     }
 
     /// Wraps an `Error`, because picocli passes only exceptions to the error handler.

@@ -15,11 +15,22 @@ import java.util.Objects;
 /// Converts any exception into an error that states its cause and a remedy.
 public final class Errors {
 
+    /// The statement of an error that can occur at any point of a command.
+    public static final String UNKNOWN_CHANGES =
+            "The command may have made changes. Check with 'quorate cluster status -c NAME'.";
+
     private Errors() {}
 
     public static OperatorException toOperatorException(Throwable problem) {
         return switch (problem) {
+            case OperatorException known when known.code() == ErrorCode.OUT_OF_MEMORY -> known;
+            // Any code may have taken a full heap for a failure of its own step.
+            case OperatorException known when FullHeap.caused(known) ->
+                    FullHeap.error(
+                            known.changedNothing() ? UNKNOWN_CHANGES : known.unchanged(), known);
             case OperatorException known -> known;
+            case Throwable _ when FullHeap.caused(problem) ->
+                    FullHeap.error(UNKNOWN_CHANGES, problem);
             case InterruptedException interrupted ->
                     ErrorCode.INTERRUPTED.error(
                             "interrupted",
@@ -82,8 +93,7 @@ public final class Errors {
             default ->
                     ErrorCode.INTERNAL.error(
                             "internal error: " + ErrorText.of(problem),
-                            "The command may have made changes. Check with 'quorate cluster status"
-                                    + " -c NAME'.",
+                            UNKNOWN_CHANGES,
                             Remedy.repeat()
                                     .with("--verbose")
                                     .comment("and report the output as a bug"),

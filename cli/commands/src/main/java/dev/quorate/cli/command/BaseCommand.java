@@ -3,8 +3,10 @@ package dev.quorate.cli.command;
 import dev.quorate.KeyText;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.ShellText;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
+import dev.quorate.app.FullHeap;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.kit.RecoveryKit;
@@ -31,6 +33,7 @@ import picocli.CommandLine.Spec;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -240,6 +243,21 @@ public abstract class BaseCommand
         return new CommandSuggester(spec.commandLine(), environment())
                 .rendererForSameStore()
                 .render(remedy);
+    }
+
+    /// Returns this command with a larger heap, and with the other JVM options that it has.
+    public final Remedy repeatWithLargerHeap() {
+        String given = environment().variables().getOrDefault(FullHeap.VARIABLE, "");
+        String options =
+                (given.replaceAll("(^|\\s)-Xmx\\S+", "") + " " + FullHeap.largerHeap()).strip();
+        return Remedy.shell(
+                        FullHeap.VARIABLE
+                                + "="
+                                + ShellText.arguments(List.of(options)).strip()
+                                + " quorate")
+                .withAll(
+                        new CommandSuggester(spec.commandLine(), environment())
+                                .repeatedWith(List.of()));
     }
 
     protected final GivenOptions givenOptions() {

@@ -71,6 +71,12 @@ public final class Terminal implements ProgressListener {
         out.flush();
     }
 
+    /// Prints data that may be too large to keep in memory.
+    public void stream(Consumer<PrintWriter> printer) {
+        printer.accept(out);
+        out.flush();
+    }
+
     public void data(Table table) {
         table.lines().forEach(out::println);
         out.flush();

@@ -57,11 +57,13 @@ public final class KubeGetCommand extends ObjectCommand {
                         keys -> services().objects(withSavedKeys(query)).get(keys, terminal()));
 
         for (var manifest : report.items()) {
-            terminal()
-                    .data(
-                            format == Format.JSON
-                                    ? Documents.json(manifest)
-                                    : ObjectView.yaml(manifest));
+            terminal().stream(out -> {
+                if (format == Format.JSON) {
+                    Documents.printJson(manifest, out);
+                } else {
+                    ManifestYaml.print(manifest, out);
+                }
+            });
         }
         return finish(report.warnings());
     }

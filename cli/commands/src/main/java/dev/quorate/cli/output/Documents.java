@@ -6,6 +6,10 @@ import org.snakeyaml.engine.v2.api.Dump;
 import org.snakeyaml.engine.v2.api.DumpSettings;
 import org.snakeyaml.engine.v2.common.FlowStyle;
 
+import tools.jackson.core.StreamWriteFeature;
+
+import java.io.PrintWriter;
+
 /// Renders result records as JSON or YAML.
 public final class Documents {
     private Documents() {}
@@ -13,6 +17,15 @@ public final class Documents {
     /// Returns indented JSON.
     public static String json(Object result) {
         return ResultJson.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(result);
+    }
+
+    /// Prints indented JSON without holding its text.
+    public static void printJson(Object result, PrintWriter out) {
+        ResultJson.mapper()
+                .writerWithDefaultPrettyPrinter()
+                .without(StreamWriteFeature.AUTO_CLOSE_TARGET)
+                .writeValue(out, result);
+        out.println();
     }
 
     /// Returns JSON on one line.

@@ -7,10 +7,14 @@ import java.io.PrintWriter;
 public final class RowStream {
     private static final int BATCH_SIZE = 500;
 
+    /// Limits the text of a batch, in which every row may be padded to the length of the longest.
+    private static final int BATCH_LENGTH_MAX = 1 << 20;
+
     private final PrintWriter out;
     private final String[] headings;
     private Table table;
     private int buffered;
+    private long longest;
     private boolean begun;
 
     public RowStream(PrintWriter out, String... headings) {
@@ -20,6 +24,14 @@ public final class RowStream {
     }
 
     public void row(String... cells) {
+        long length = 0;
+        for (String cell : cells) {
+            length += cell.length();
+        }
+        if (buffered > 0 && (buffered + 1) * Math.max(longest, length) > BATCH_LENGTH_MAX) {
+            print();
+        }
+        longest = Math.max(longest, length);
         table.row(cells);
         buffered++;
         if (buffered == BATCH_SIZE) {
@@ -32,6 +44,7 @@ public final class RowStream {
         out.flush();
         begun = true;
         buffered = 0;
+        longest = 0;
         table = new Table(headings);
     }
 
