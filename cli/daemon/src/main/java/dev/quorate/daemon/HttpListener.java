@@ -8,6 +8,7 @@ import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.app.access.Credentials;
 import dev.quorate.app.access.DashboardAddress;
+import dev.quorate.app.activity.RequestBudget;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.daemon.ListenAddress.At;
@@ -17,8 +18,8 @@ import dev.quorate.daemon.metrics.MetricsRoutes;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.web.AccessControl;
 import dev.quorate.web.Api;
-import dev.quorate.web.Handler;
 import dev.quorate.web.ServerCertificate;
+import dev.quorate.web.Site;
 import dev.quorate.web.WebServer;
 import dev.quorate.web.pages.Pages;
 
@@ -63,21 +64,22 @@ public final class HttpListener implements AutoCloseable {
             MonotonicClock clock) {
 
         var live = services.liveStatus(metrics);
-        var activity = services.activity(identities);
+        var budget = new RequestBudget(RequestBudget.Times.DEFAULT);
+        var activity = services.activity(identities, budget);
         var api = new Api(services, live, activity);
         var pages = new Pages(live, activity, services.clock());
         var access =
                 new AccessControl(
                         new Credentials(services.clusters().stateRoot(), services.clock()),
                         certificate);
-        Handler restricted = request -> (Api.covers(request) ? api : pages).handle(request);
+        var site = new Site(api, pages);
         return new HttpListener(
                 listen,
                 address ->
                         new WebServer(
                                 address,
                                 new WebServer.Routes(
-                                        MetricsRoutes.of(metrics), access, restricted)),
+                                        MetricsRoutes.of(metrics), access, site, budget)),
                 clock);
     }
 

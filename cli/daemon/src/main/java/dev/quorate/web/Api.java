@@ -3,11 +3,14 @@ package dev.quorate.web;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.ResultJson;
 import dev.quorate.app.ResultJson.Items;
 import dev.quorate.app.activity.ActivityService;
+import dev.quorate.app.activity.PlanCommands;
+import dev.quorate.app.activity.RequestBudget.ExceededException;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.app.status.LiveStatus;
@@ -21,6 +24,7 @@ import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /// Serves the result records of the application layer under `/api/v1`, as `-o json` prints them.
@@ -30,6 +34,14 @@ public record Api(Services services, LiveStatus live, ActivityService activity) 
     private static final String JSON = "application/json";
     private static final Duration DEFAULT_RANGE = Duration.ofDays(1);
     private static final int BUCKETS = 1500;
+    private static final Set<String> STORE_PATHS =
+            Set.of(
+                    "/backups",
+                    "/window",
+                    "/restore-plan",
+                    "/deletion-plan",
+                    "/put-plan",
+                    "/revert-plan");
 
     public static boolean covers(Request request) {
         return request.path().startsWith("/api/");
@@ -54,6 +66,48 @@ public record Api(Services services, LiveStatus live, ActivityService activity) 
                     case "/api/v1/clusters" -> new Items<>(live.summaries());
                     default -> cluster(request);
                 });
+    }
+
+    @Override
+    public boolean readsStore(Request request) {
+        var path = CLUSTER.matcher(request.path());
+        return path.matches()
+                && STORE_PATHS.contains(Objects.requireNonNullElse(path.group(2), ""));
+    }
+
+    @Override
+    public Response refuse(Request request, ExceededException exceeded) throws IOException {
+        var path = CLUSTER.matcher(request.path());
+        if (!path.matches()) {
+            throw exceeded.error(Subcommand.CLUSTER_LIST.run());
+        }
+        String name = path.group(1);
+        Remedy command = command(name, Objects.requireNonNullElse(path.group(2), ""), request);
+        throw exceeded.error(readsStore(request) ? activity.withKey(name, command) : command);
+    }
+
+    /// Returns the command that comes closest to a path of a cluster.
+    private Remedy command(String name, String path, Request request) {
+        Instant now = services.clock().instant();
+        var to = time(request, "to").orElse(now);
+        var from = time(request, "from").orElse(to.minus(DEFAULT_RANGE));
+        return switch (path) {
+            case "/history", "/conditions" -> Subcommand.CLUSTER_HISTORY.on(name);
+            case "/schedules" -> Subcommand.BACKUP_SCHEDULE_LIST.on(name);
+            case "/backups", "/backup-days", "/timeline" -> Subcommand.BACKUP_LIST.on(name);
+            case "/window" -> Subcommand.BACKUP_STATUS.on(name);
+            case "/restore-plan" -> PlanCommands.at(name, requiredTime(request, "at"));
+            case "/deletion-plan" -> PlanCommands.deletions(name, from, to);
+            case "/put-plan" -> PlanCommands.changes(name, from, to, "", now);
+            case "/revert-plan" ->
+                    PlanCommands.changes(
+                            name,
+                            requiredTime(request, "since"),
+                            requiredTime(request, "until"),
+                            request.parameter("prefix").orElse(""),
+                            now);
+            default -> Subcommand.CLUSTER_STATUS.on(name);
+        };
     }
 
     private Object cluster(Request request) throws IOException, InterruptedException {

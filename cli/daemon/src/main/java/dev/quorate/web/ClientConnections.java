@@ -91,13 +91,14 @@ final class ClientConnections {
     /// connection.
     ///
     /// @param response must complete on the event loop
-    void answer(
+    /// @return completes when the response is sent or discarded
+    Future<Void> answer(
             HttpConnection connection,
             Future<Response> response,
             Function<Response, Future<Void>> send) {
         Slot slot = Objects.requireNonNull(slots.get(connection));
         slot.startComputing();
-        response.andThen(_ -> slot.startSending())
+        return response.andThen(_ -> slot.startSending())
                 .compose(send)
                 .onComplete(_ -> slot.awaitNextRequest(), _ -> slot.close());
     }

@@ -5,6 +5,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.ErrorResult;
 import dev.quorate.app.Errors;
+import dev.quorate.app.activity.RequestBudget;
 
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -34,12 +35,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 
 /// The daemon's only HTTP server. It answers GET and HEAD requests.
 ///
 /// One Vert.x event loop reads and writes all connections. Each request is computed on its own
-/// virtual thread, so a slow page delays no health probe.
+/// virtual thread, so a slow page delays no health probe. Every request behind the login passes
+/// through the [RequestBudget].
 public final class WebServer implements AutoCloseable {
     static final int MAX_CONNECTIONS = 128;
 
@@ -76,12 +79,18 @@ public final class WebServer implements AutoCloseable {
     private final Vertx vertx =
             Vertx.builder().with(vertxOptions()).withTransport(new SingleLoopTransport()).build();
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final Semaphore unsentBytes = new Semaphore(BudgetedRequest.UNSENT_BYTES_MAX);
 
     /// The content of the server.
     ///
     /// @param open the paths that need no login, no TLS and no particular Host
     /// @param restricted receives the requests for all other paths that `access` lets through
-    public record Routes(Map<String, Handler> open, AccessControl access, Handler restricted) {}
+    /// @param budget limits all those requests
+    public record Routes(
+            Map<String, Handler> open,
+            AccessControl access,
+            Handler restricted,
+            RequestBudget budget) {}
 
     /// Starts the server.
     ///
@@ -176,13 +185,16 @@ public final class WebServer implements AutoCloseable {
     }
 
     private void handle(HttpServerRequest received) {
-        connections.answer(
-                received.connection(),
-                compute(received),
-                response -> send(response, received.response()));
+        var restricted = new BudgetedRequest(routes.restricted(), routes.budget(), unsentBytes);
+        connections
+                .answer(
+                        received.connection(),
+                        compute(received, restricted),
+                        response -> send(response, received.response()))
+                .onComplete(_ -> restricted.close());
     }
 
-    private Future<Response> compute(HttpServerRequest received) {
+    private Future<Response> compute(HttpServerRequest received, Handler restricted) {
         Request request;
         try {
             request = parse(received);
@@ -193,7 +205,7 @@ public final class WebServer implements AutoCloseable {
         Transport transport = transport(received);
         return Future.fromCompletionStage(
                         CompletableFuture.supplyAsync(
-                                () -> respond(method, request, transport), threads),
+                                () -> respond(method, request, transport, restricted), threads),
                         vertx.getOrCreateContext())
                 .onFailure(problem -> logFailure(request, problem));
     }
@@ -222,7 +234,8 @@ public final class WebServer implements AutoCloseable {
                 .end(Buffer.buffer(response.body()));
     }
 
-    private Response respond(HttpMethod method, Request request, Transport transport) {
+    private Response respond(
+            HttpMethod method, Request request, Transport transport, Handler restricted) {
         boolean head = method.equals(HttpMethod.HEAD);
         if (!head && !method.equals(HttpMethod.GET)) {
             return Response.text(405, "method not allowed").withHeader("Allow", "GET, HEAD");
@@ -231,7 +244,7 @@ public final class WebServer implements AutoCloseable {
             var open = routes.open().get(request.path());
             return open != null
                     ? open.handle(request)
-                    : routes.access().handle(request, head, transport, routes.restricted());
+                    : routes.access().handle(request, head, transport, restricted);
         } catch (IOException | InterruptedException | RuntimeException problem) {
             if (!(problem instanceof OperatorException)) {
                 logFailure(request, problem);
@@ -266,5 +279,6 @@ public final class WebServer implements AutoCloseable {
     public void close() {
         join(vertx.close());
         threads.shutdownNow();
+        routes.budget().cancelAll();
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.quorate.app.access.Credentials;
+import dev.quorate.app.activity.RequestBudget;
 import dev.quorate.certs.AlternativeName;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.KeyPairDirectory;
@@ -232,7 +233,10 @@ class ConnectionLimitsTest {
                 new AccessControl(new Credentials(root, Instant::now), Optional.of(certificate));
         var routes =
                 new WebServer.Routes(
-                        Map.of("/healthz", ok, "/large", large, "/slow", slow), access, ok);
+                        Map.of("/healthz", ok, "/large", large, "/slow", slow),
+                        access,
+                        ok,
+                        new RequestBudget(RequestBudget.Times.DEFAULT));
         server =
                 new WebServer(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),

@@ -9,6 +9,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.app.TestState;
 import dev.quorate.app.access.Credentials;
 import dev.quorate.app.access.Credentials.Kind;
+import dev.quorate.app.activity.RequestBudget;
 import dev.quorate.certs.AlternativeName;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.KeyPairDirectory;
@@ -336,7 +337,8 @@ class WebServerTest {
                 new WebServer.Routes(
                         Map.of(),
                         new AccessControl(credentials, Optional.of(certificate)),
-                        _ -> Response.text(200, ""));
+                        _ -> Response.text(200, ""),
+                        new RequestBudget(RequestBudget.Times.DEFAULT));
 
         assertThatThrownBy(() -> new WebServer(server.address(), routes))
                 .isInstanceOf(BindException.class);
@@ -386,7 +388,8 @@ class WebServerTest {
                 new WebServer.Routes(
                         Map.of("/metrics", _ -> Response.text(200, "up 1")),
                         new AccessControl(credentials, certificate),
-                        pages));
+                        pages,
+                        new RequestBudget(RequestBudget.Times.DEFAULT)));
     }
 
     private List<Path> files() throws IOException {

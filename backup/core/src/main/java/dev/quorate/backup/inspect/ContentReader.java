@@ -1,5 +1,6 @@
 package dev.quorate.backup.inspect;
 
+import dev.quorate.Interruption;
 import dev.quorate.KeyText;
 import dev.quorate.backup.inspect.SnapshotContents.Group;
 import dev.quorate.backup.inspect.SnapshotContents.LargeKey;
@@ -92,6 +93,7 @@ public final class ContentReader {
         if (known != null) {
             return known;
         }
+        Interruption.check();
         return sums.computeIfAbsent(sums.size() < GROUPS_MAX ? group : REST, _ -> new Sum());
     }
 

@@ -2,6 +2,7 @@ package dev.quorate.app.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
+import dev.quorate.Interruption;
 import dev.quorate.KeyText;
 import dev.quorate.backup.inspect.SnapshotContents;
 import dev.quorate.backup.snapshot.SnapshotState;
@@ -68,6 +69,7 @@ public record BackupContents(
     }
 
     private static Prefix prefix(SnapshotContents.Group group) {
+        Interruption.check();
         return new Prefix(
                 KeyText.of(group.prefix()),
                 HistoryEntry.base64(group.prefix()),

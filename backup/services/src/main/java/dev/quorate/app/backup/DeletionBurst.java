@@ -1,5 +1,6 @@
 package dev.quorate.app.backup;
 
+import dev.quorate.Interruption;
 import dev.quorate.KeyText;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
@@ -55,6 +56,7 @@ public record DeletionBurst(
             boolean onServers,
             boolean severalLineages,
             List<String> options) {
+        Interruption.check();
         var prefix = KeyText.of(burst.prefix());
         var target = (severalLineages ? burst.lineage() + "@" : "") + burst.revisionBefore();
         Remedy restoreAll =

@@ -2,11 +2,13 @@ package dev.quorate.web.pages;
 
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.Errors;
 import dev.quorate.app.activity.ActivityService;
 import dev.quorate.app.activity.BackupDay;
 import dev.quorate.app.activity.BackupTimeline;
 import dev.quorate.app.activity.HistoryReport;
+import dev.quorate.app.activity.RequestBudget.ExceededException;
 import dev.quorate.app.cluster.HistoryItem;
 import dev.quorate.app.status.LiveStatus;
 import dev.quorate.backup.status.RepositorySummary;
@@ -78,6 +80,33 @@ public record Pages(
             var error = Errors.toOperatorException(e);
             return error(Response.status(error), error.problem(), error.remedy());
         }
+    }
+
+    @Override
+    public boolean readsStore(Request request) {
+        var path = request.segments();
+        return path.size() == 3 && path.getFirst().equals("clusters") && path.get(2).equals("plan");
+    }
+
+    @Override
+    public Response refuse(Request request, ExceededException exceeded) throws IOException {
+        var path = request.segments();
+        if (readsStore(request)) {
+            Optional<PlanSubject> subject = PlanSubject.of(request, now());
+            if (subject.isEmpty()) {
+                return notFound();
+            }
+            String name = path.get(1);
+            return planProblem(
+                    exceeded.error(activity.withKey(name, subject.get().command(name, now()))));
+        }
+        boolean ofCluster = path.size() >= 2 && path.getFirst().equals("clusters");
+        OperatorException error =
+                exceeded.error(
+                        ofCluster
+                                ? Subcommand.CLUSTER_STATUS.on(path.get(1))
+                                : Subcommand.CLUSTER_LIST.run());
+        return error(Response.status(error), error.problem(), error.remedy());
     }
 
     private List<OverviewRow> readOverviewRows() throws IOException, InterruptedException {
@@ -191,11 +220,13 @@ public record Pages(
             return render(
                     200, "plan", Map.of("plan", subject.get().plan(activity, name), "now", now()));
         } catch (OperatorException | IOException | UncheckedIOException e) {
-            // htmx shows only successful responses.
-            var error = Errors.toOperatorException(e);
-            return render(
-                    200, "problem", Map.of("problem", error.problem(), "remedy", error.remedy()));
+            return planProblem(Errors.toOperatorException(e));
         }
+    }
+
+    /// htmx shows only successful responses.
+    private static Response planProblem(OperatorException error) {
+        return render(200, "problem", Map.of("problem", error.problem(), "remedy", error.remedy()));
     }
 
     private Response keys(LiveStatus.Entry entry) throws IOException {

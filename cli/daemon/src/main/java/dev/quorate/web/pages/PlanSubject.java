@@ -1,6 +1,8 @@
 package dev.quorate.web.pages;
 
+import dev.quorate.Remedy;
 import dev.quorate.app.activity.ActivityService;
+import dev.quorate.app.activity.PlanCommands;
 import dev.quorate.app.activity.RestoreAdvice;
 import dev.quorate.web.Request;
 
@@ -38,6 +40,9 @@ sealed interface PlanSubject {
     RestoreAdvice plan(ActivityService activity, String cluster)
             throws IOException, InterruptedException;
 
+    /// Returns the command that answers the same question outside the daemon.
+    Remedy command(String cluster, Instant now);
+
     /// A point in time to restore.
     record Point(Instant at) implements PlanSubject {
         @Override
@@ -54,6 +59,11 @@ sealed interface PlanSubject {
         public RestoreAdvice plan(ActivityService activity, String cluster)
                 throws IOException, InterruptedException {
             return activity.planAt(cluster, at);
+        }
+
+        @Override
+        public Remedy command(String cluster, Instant now) {
+            return PlanCommands.at(cluster, at);
         }
     }
 
@@ -81,6 +91,14 @@ sealed interface PlanSubject {
                 case PUTS -> activity.planBeforePuts(cluster, at, end());
             };
         }
+
+        @Override
+        public Remedy command(String cluster, Instant now) {
+            return switch (kind) {
+                case DELETES -> PlanCommands.deletions(cluster, at, end());
+                case PUTS -> PlanCommands.changes(cluster, at, end(), "", now);
+            };
+        }
     }
 
     /// The changes under a prefix between two times.
@@ -106,6 +124,11 @@ sealed interface PlanSubject {
         public RestoreAdvice plan(ActivityService activity, String cluster)
                 throws IOException, InterruptedException {
             return activity.planRevert(cluster, since, until, prefix);
+        }
+
+        @Override
+        public Remedy command(String cluster, Instant now) {
+            return PlanCommands.changes(cluster, since, until, prefix, now);
         }
     }
 }

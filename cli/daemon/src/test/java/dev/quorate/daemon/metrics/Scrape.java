@@ -1,6 +1,7 @@
 package dev.quorate.daemon.metrics;
 
 import dev.quorate.app.access.Credentials;
+import dev.quorate.app.activity.RequestBudget;
 import dev.quorate.web.AccessControl;
 import dev.quorate.web.Response;
 import dev.quorate.web.WebServer;
@@ -29,7 +30,10 @@ final class Scrape {
         return new WebServer(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 new WebServer.Routes(
-                        MetricsRoutes.of(metrics), access, _ -> Response.text(200, "page")));
+                        MetricsRoutes.of(metrics),
+                        access,
+                        _ -> Response.text(200, "page"),
+                        new RequestBudget(RequestBudget.Times.DEFAULT)));
     }
 
     static HttpResponse<String> get(WebServer server, String path)

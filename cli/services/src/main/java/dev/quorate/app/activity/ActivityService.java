@@ -3,7 +3,6 @@ package dev.quorate.app.activity;
 import dev.quorate.ErrorCode;
 import dev.quorate.KeyText;
 import dev.quorate.Remedy;
-import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
@@ -20,6 +19,7 @@ import dev.quorate.app.status.FactReader;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.inspect.ChangeSelection;
 import dev.quorate.backup.inspect.KeyScope;
+import dev.quorate.manager.release.Machine;
 
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +31,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 
 /// Answers queries about the history of clusters. Only the plans wait for the backup store; all
@@ -52,12 +51,10 @@ public final class ActivityService {
     private final Function<TrustedHistory, RevertService> reverts;
     private final AgeIdentities identities;
     private final Map<String, KeyAnalyzer> analyzers = new ConcurrentHashMap<>();
-    private final Semaphore downloads = new Semaphore(1);
-
-    /// Limits memory use. A plan keeps running after its client has disconnected.
-    private final Semaphore plans = new Semaphore(2);
+    private final RequestBudget budget;
 
     /// @param identities decrypt backups for key sizes and deleted prefixes
+    /// @param budget limits the analysis of key sizes, which outlasts its request
     public ActivityService(
             Clusters clusters,
             Repositories repositories,
@@ -68,8 +65,8 @@ public final class ActivityService {
             Function<TrustedHistory, KeyHistoryService> histories,
             Function<TrustedHistory, KubeDeletionService> deletions,
             Function<TrustedHistory, RevertService> reverts,
-            AgeIdentities identities) {
-
+            AgeIdentities identities,
+            RequestBudget budget) {
         this.restores = restores;
         this.backups = backups;
         this.histories = histories;
@@ -80,6 +77,17 @@ public final class ActivityService {
         this.operations = operations;
         this.clock = clock;
         this.identities = identities;
+        this.budget = budget;
+    }
+
+    /// Adds what a command needs to read the backups of a cluster on the daemon's machine.
+    public Remedy withKey(String cluster, Remedy command) throws IOException {
+        try (var opened = clusters.open(cluster)) {
+            return Machine.current()
+                    .remedies()
+                    .withKey(RestoreAdvisor.neededKey(opened, identities))
+                    .render(command);
+        }
     }
 
     /// Returns the writes and the database size of a time range. The last 31 days are known.
@@ -160,9 +168,7 @@ public final class ActivityService {
             return analyzers
                     .computeIfAbsent(
                             opened.record().uid(),
-                            _ ->
-                                    new KeyAnalyzer(
-                                            repositories, backups, clock, identities, downloads))
+                            _ -> new KeyAnalyzer(repositories, backups, clock, identities, budget))
                     .usage(opened.state(), FactReader.backups(opened));
         }
     }
@@ -215,24 +221,14 @@ public final class ActivityService {
         }
     }
 
-    interface Planning {
+    private interface Planning {
         RestoreAdvice with(RestoreAdvisor planner) throws IOException, InterruptedException;
     }
 
-    RestoreAdvice plan(String cluster, Planning planning) throws IOException, InterruptedException {
-        if (!plans.tryAcquire()) {
-            throw ErrorCode.BUSY.error(
-                    "cannot plan a restore now: two other plans are in progress",
-                    Subcommand.RESTORE_PLAN
-                            .on(cluster)
-                            .with("--latest")
-                            .comment("try again shortly")
-                            .asAlternative());
-        }
+    private RestoreAdvice plan(String cluster, Planning planning)
+            throws IOException, InterruptedException {
         try (var scope = repositories.openConfigured(cluster)) {
             return planning.with(advisor(scope.withIdentities(identities)));
-        } finally {
-            plans.release();
         }
     }
 

@@ -1,8 +1,10 @@
 package dev.quorate.app.activity;
 
 import dev.quorate.NeededKey;
+import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
+import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.activity.KeyUsage.Notice;
@@ -26,7 +28,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 
 /// Reports the key usage of one cluster. A snapshot is downloaded only after a request has asked
@@ -36,11 +37,17 @@ final class KeyAnalyzer {
     private static final int LARGEST_KEYS = 10;
     private static final Duration RETRY_DELAY = Duration.ofMinutes(1);
 
+    /// Another attempt only helps if other requests have used up the budget.
+    private static final Duration BUDGET_RETRY_DELAY = Duration.ofMinutes(15);
+
+    /// The daemon keeps the analysis of each cluster, and a key can have more than a megabyte.
+    private static final int NAME_LENGTH_MAX = 4096;
+
     private final Repositories repositories;
     private final Function<BackupScope, BackupService> backupServices;
     private final InstantSource clock;
     private final AgeIdentities identities;
-    private final Semaphore downloads;
+    private final RequestBudget budget;
 
     private Optional<Analysis> analysis = Optional.empty();
     private Optional<Notice> failure = Optional.empty();
@@ -50,18 +57,17 @@ final class KeyAnalyzer {
 
     private record Analysis(KeyUsage.Snapshot snapshot, Map<String, Size> sizes) {}
 
-    /// @param downloads shared by all clusters, because each download needs scratch space
     KeyAnalyzer(
             Repositories repositories,
             Function<BackupScope, BackupService> backupServices,
             InstantSource clock,
             AgeIdentities identities,
-            Semaphore downloads) {
+            RequestBudget budget) {
         this.repositories = repositories;
         this.backupServices = backupServices;
         this.clock = clock;
         this.identities = identities;
-        this.downloads = downloads;
+        this.budget = budget;
     }
 
     synchronized KeyUsage usage(StoredClusterState state, BackupStatus recovery)
@@ -76,11 +82,7 @@ final class KeyAnalyzer {
             running = true;
             attempted = newest.get().id();
             retryAt = Instant.MAX;
-            // A platform thread, because reading a large snapshot would occupy a carrier thread.
-            Thread.ofPlatform()
-                    .daemon()
-                    .name("keys-" + name)
-                    .start(() -> analyze(name, newest.get(), key));
+            Thread.ofVirtual().name("keys-" + name).start(() -> analyze(name, newest.get(), key));
         }
         var notices = new ArrayList<Notice>();
         failure.ifPresent(notices::add);
@@ -112,34 +114,41 @@ final class KeyAnalyzer {
     /// @param key the operator's, in case the daemon cannot read the backup
     private void analyze(String name, Newest newest, NeededKey key) {
         Remedy show = Subcommand.BACKUP_SHOW.on(name).with(newest.id());
-        downloads.acquireUninterruptibly();
-        try (var scope =
-                repositories
-                        .openForReading(name, StoreChoice.CONFIGURED)
-                        .withIdentities(identities)) {
-            var backups = backupServices.apply(scope);
-            var contents =
-                    backups.contents(
-                            backups.find(newest.id()), 0, LARGEST_KEYS, ProgressListener.NONE);
+        try {
             finish(
-                    contents.map(read -> summarize(newest, read)),
+                    budget.run(this, RequestBudget.Kind.SNAPSHOT, () -> read(name, newest)),
                     Instant.MAX,
                     new Notice(
                             "Sizes and key names cannot be shown, because the backups are encrypted"
                                     + " and the daemon has no identity for them.",
                             Optional.of(show.withAll(key.option()))));
+        } catch (RequestBudget.ExceededException exceeded) {
+            fail(newest, exceeded.error(show), BUDGET_RETRY_DELAY, show);
         } catch (IOException | InterruptedException | RuntimeException | Error e) {
-            finish(
-                    Optional.empty(),
-                    clock.instant().plus(RETRY_DELAY),
-                    new Notice(
-                            "Cannot analyze snapshot %s: %s."
-                                    .formatted(
-                                            newest.id(), Errors.toOperatorException(e).problem()),
-                            Optional.of(show)));
-        } finally {
-            downloads.release();
+            fail(newest, Errors.toOperatorException(e), RETRY_DELAY, show);
         }
+    }
+
+    private Optional<Analysis> read(String name, Newest newest)
+            throws IOException, InterruptedException {
+        try (var scope =
+                repositories
+                        .openForReading(name, StoreChoice.CONFIGURED)
+                        .withIdentities(identities)) {
+            var backups = backupServices.apply(scope);
+            return backups.contents(
+                            backups.find(newest.id()), 0, LARGEST_KEYS, ProgressListener.NONE)
+                    .map(contents -> summarize(newest, contents));
+        }
+    }
+
+    private void fail(Newest newest, OperatorException cause, Duration retryDelay, Remedy show) {
+        finish(
+                Optional.empty(),
+                clock.instant().plus(retryDelay),
+                new Notice(
+                        "Cannot analyze snapshot %s: %s.".formatted(newest.id(), cause.problem()),
+                        Optional.of(show)));
     }
 
     /// Keeps the previous sizes if there are no new ones.
@@ -156,7 +165,9 @@ final class KeyAnalyzer {
                 .sorted(Comparator.comparingLong(BackupContents.Prefix::entryBytes).reversed())
                 .forEachOrdered(group ->
                         sizes.merge(
-                                sizes.size() < PREFIXES_MAX ? group.prefix() : "",
+                                sizes.size() < PREFIXES_MAX
+                                        ? Text.shortened(group.prefix(), NAME_LENGTH_MAX)
+                                        : "",
                                 new Size(
                                         group.keys(),
                                         group.bytes(),
@@ -177,7 +188,20 @@ final class KeyAnalyzer {
                         newest.takenAt(),
                         newest.revision(),
                         total,
-                        contents.largest()),
+                        contents.largest().stream().map(KeyAnalyzer::shortened).toList()),
                 sizes);
+    }
+
+    private static BackupContents.LargeKey shortened(BackupContents.LargeKey large) {
+        if (large.key().length() <= NAME_LENGTH_MAX) {
+            return large;
+        }
+        return new BackupContents.LargeKey(
+                Text.shortened(large.key(), NAME_LENGTH_MAX),
+                "",
+                large.bytes(),
+                large.revision(),
+                large.version(),
+                large.lease());
     }
 }

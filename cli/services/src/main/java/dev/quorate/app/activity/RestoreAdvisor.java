@@ -53,6 +53,9 @@ final class RestoreAdvisor {
 
     private static final int BURSTS_MAX = 10;
 
+    /// An incident can need a command for each of its objects.
+    private static final int COMMANDS_MAX = 1000;
+
     private static final String PREVIEW =
             "Count the changes by prefix. To revert some, narrow the prefix and remove --dry-run";
 
@@ -102,12 +105,16 @@ final class RestoreAdvisor {
         this.lacksIdentity =
                 !cluster.recipients().isEmpty()
                         && !DaemonRecipients.of(identities).canRead(cluster.recipients());
-        this.key =
-                DaemonRecipients.of(identities)
-                        .adviceFor(
-                                cluster.recipients(),
-                                cluster.state().hasRecoveryKit(),
-                                Machine.current().place());
+        this.key = neededKey(cluster, identities);
+    }
+
+    /// Returns the key that a command needs on the daemon's machine.
+    static NeededKey neededKey(Cluster cluster, AgeIdentities identities) throws IOException {
+        return DaemonRecipients.of(identities)
+                .adviceFor(
+                        cluster.recipients(),
+                        cluster.state().hasRecoveryKit(),
+                        Machine.current().place());
     }
 
     RestoreAdvice at(Instant time) throws IOException, InterruptedException {
@@ -440,6 +447,20 @@ final class RestoreAdvisor {
     }
 
     private Command recreate(KubeDeletionService.Incident incident) {
+        if (incident.restore().steps().size() > COMMANDS_MAX) {
+            return command(
+                    "List the %s that re-create %s"
+                            .formatted(
+                                    Text.count(incident.restore().steps().size(), "command"),
+                                    incident.summary()),
+                    Subcommand.KUBE_DELETED
+                            .on(cluster.name())
+                            .with(
+                                    "--since",
+                                    Text.time(incident.time().minus(Duration.ofHours(1))),
+                                    "-o",
+                                    "wide"));
+        }
         List<RemedyStep> dryRuns =
                 incident.restore().steps().stream()
                         .flatMap(step ->

@@ -7,6 +7,7 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.StateService;
 import dev.quorate.app.access.AccessService;
 import dev.quorate.app.activity.ActivityService;
+import dev.quorate.app.activity.RequestBudget;
 import dev.quorate.app.adoption.AdoptedSpecService;
 import dev.quorate.app.adoption.AdoptionPlanner;
 import dev.quorate.app.adoption.AdoptionService;
@@ -223,6 +224,11 @@ public final class Services {
     }
 
     public ActivityService activity(AgeIdentities identities) {
+        return activity(identities, new RequestBudget(RequestBudget.Times.DEFAULT));
+    }
+
+    /// @param budget that of the server whose requests call the service
+    public ActivityService activity(AgeIdentities identities, RequestBudget budget) {
         return new ActivityService(
                 clusters,
                 repositories(),
@@ -233,7 +239,8 @@ public final class Services {
                 this::keyHistory,
                 this::kubeDeletions,
                 this::reverts,
-                identities);
+                identities,
+                budget);
     }
 
     public RecoveryKits kits() {

@@ -1,19 +1,14 @@
 package dev.quorate.app.activity;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.Remedy;
-import dev.quorate.app.TestState;
 import dev.quorate.app.activity.MinuteFile.Minute;
 import dev.quorate.app.backup.DeletionBurst;
-import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.LineageId;
 
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -107,24 +102,5 @@ class RestoreAdvisorTest {
         assertThat(RestoreAdvisor.incident(bursts, minute(2, 40)))
                 .extracting(DeletionBurst::prefix)
                 .containsExactly("orders", "locks");
-    }
-
-    @Test
-    void refusesAThirdPlanUntilAnotherHasEnded(@TempDir Path stateRoot) throws Exception {
-        var state = new TestState(stateRoot);
-        state.register("dev");
-        var activity = state.services().activity(AgeIdentities.NONE);
-        var plan =
-                new RestoreAdvice(
-                        Optional.empty(), Optional.empty(), List.of(), List.of(), List.of());
-
-        assertThatThrownBy(() ->
-                        activity.plan(
-                                "dev",
-                                _ ->
-                                        activity.plan(
-                                                "dev", _ -> activity.planAt("dev", Instant.EPOCH))))
-                .hasMessageContaining("two other plans are in progress");
-        assertThat(activity.plan("dev", _ -> activity.plan("dev", _ -> plan))).isSameAs(plan);
     }
 }

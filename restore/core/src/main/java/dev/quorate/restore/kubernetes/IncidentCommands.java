@@ -1,5 +1,6 @@
 package dev.quorate.restore.kubernetes;
 
+import dev.quorate.Interruption;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.backup.format.LineageId;
@@ -12,6 +13,7 @@ import dev.quorate.restore.kubernetes.IncidentDetector.Incident;
 import dev.quorate.restore.kubernetes.IncidentDetector.Position;
 
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,6 +36,7 @@ public record IncidentCommands(
         List<String> options) {
     /// Returns one `kube revert`, or `kube restore` commands where that cannot work.
     public Remedy undo(Incident incident) {
+        Interruption.check();
         RevisionRange window = incident.revisions();
         if (window.last() > liveHistory.getOrDefault(window.lineage(), 0L)
                 || incident.deletions().stream().anyMatch(this::beganEarlier)) {
@@ -67,9 +70,6 @@ public record IncidentCommands(
         RevisionRange window = incident.revisions();
         List<ObjectFilter> excluded =
                 others(incident)
-                        .filter(other ->
-                                other.revisions().first() <= window.last()
-                                        && other.revisions().last() >= window.first())
                         .flatMap(other -> other.deletions().stream())
                         .filter(other ->
                                 window.contains(other.began().revision())
@@ -106,11 +106,16 @@ public record IncidentCommands(
         return ObjectRules.resource(key).equals("namespaces") ? key.name() : key.namespace();
     }
 
+    /// Returns the other incidents that overlap one. This runs for each pair of incidents, so it
+    /// allocates nothing for those that do not.
     private Stream<Incident> others(Incident incident) {
-        return incidents.stream()
-                .filter(other ->
-                        other != incident
-                                && other.first().lineage().equals(incident.first().lineage()));
+        var overlapping = new ArrayList<Incident>();
+        for (Incident other : incidents) {
+            if (other != incident && other.overlaps(incident)) {
+                overlapping.add(other);
+            }
+        }
+        return overlapping.stream();
     }
 
     /// A restore has one target, so objects with different beginnings need their own commands.
@@ -170,6 +175,7 @@ public record IncidentCommands(
     }
 
     private Remedy restore(ObjectSelection selection, Position began) {
+        Interruption.check();
         return Subcommand.KUBE_RESTORE
                 .on(cluster)
                 .withAll(selection.arguments())

@@ -158,6 +158,12 @@ public final class IncidentDetector implements HistoryVisitor {
             return new RevisionRange(first.lineage(), first.revision(), lastRevision);
         }
 
+        boolean overlaps(Incident other) {
+            return first.revision() <= other.lastRevision
+                    && lastRevision >= other.first.revision()
+                    && first.lineage().equals(other.first.lineage());
+        }
+
         /// Returns whether the namespace or definition was still terminating at the end of the
         /// history.
         public boolean terminating() {

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.lang.ref.WeakReference;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -290,6 +291,22 @@ class IncidentDetectorTest {
                 .startsWith("cannot read pods/odd in namespace shop");
     }
 
+    @Test
+    void holdsNoValueOfATerminatingObject() {
+        WeakReference<byte[]> value = terminate("namespaces/shop");
+
+        System.gc();
+
+        assertThat(value.get()).isNull();
+        assertThat(incident().terminating()).isTrue();
+    }
+
+    private WeakReference<byte[]> terminate(String path) {
+        byte[] value = object(TERMINATING).getBytes(UTF_8);
+        change(KeyEvent.Kind.CHANGED, path, value);
+        return new WeakReference<>(value);
+    }
+
     private List<String> reverts() {
         return commands(Map.of(LINEAGE, Long.MAX_VALUE));
     }
@@ -332,8 +349,11 @@ class IncidentDetectorTest {
     }
 
     private long change(KeyEvent.Kind kind, String path, String text) {
+        return change(kind, path, text.getBytes(UTF_8));
+    }
+
+    private long change(KeyEvent.Kind kind, String path, byte[] value) {
         var key = ("/registry/" + path).getBytes(UTF_8);
-        var value = text.getBytes(UTF_8);
         revision++;
         detector.change(
                 new KeyEvent(
