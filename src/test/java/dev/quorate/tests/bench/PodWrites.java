@@ -115,6 +115,17 @@ public final class PodWrites implements AutoCloseable {
         await(client.getKVClient().txn().Then(puts.toArray(Op[]::new)).commit());
     }
 
+    /// Commits each change in its own revision, in any order.
+    void commitEach(List<Op> changes) throws Exception {
+        var calls = new ArrayList<Future<?>>();
+        for (Op change : changes) {
+            calls.add(client.getKVClient().txn().Then(change).commit());
+        }
+        for (Future<?> call : calls) {
+            await(call);
+        }
+    }
+
     /// One request of a writer.
     private interface Write {
         void write(KV keys, int number) throws Exception;
