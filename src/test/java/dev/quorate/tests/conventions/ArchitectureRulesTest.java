@@ -65,6 +65,10 @@ class ArchitectureRulesTest {
                             "class Scan { dev.quorate.backup.kubernetes.DecodedObject o;"
                                     + " void rule() { o.json(); } void scan() { rule(); } }"),
                     planted(
+                            "questions about keys use the reader",
+                            "dev.quorate.app.kube.Downloader",
+                            "class Downloader { interface LogCursor {} LogCursor cursor; }"),
+                    planted(
                             "prunes are in the history",
                             "dev.quorate.app.jobs.Sweeper",
                             "class Sweeper { Object o = new dev.quorate.backup.retention.Pruner();"

@@ -108,6 +108,21 @@ final class GuardRules {
                                                         .equals("ClusterPruner")));
     }
 
+    static ArchRule questionsAboutKeysUseTheReader() {
+        return noClasses()
+                .that()
+                .resideInAnyPackage(
+                        "..app.kube..",
+                        "..app.revert..",
+                        "..cli.kube..",
+                        "..restore.kubernetes..",
+                        "..restore.revert..")
+                .and(DescribedPredicate.describe("are no tests", type -> !isTest(type)))
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching(".*[.$](LogCursor|SnapshotFile|Rebuild|StagedInputs)");
+    }
+
     /// Requires every chain of calls that reaches an object's content to pass through a lambda in a
     /// method that calls the guard.
     static ArchRule objectsAreReadInsideTheGuard() {

@@ -66,10 +66,14 @@ public record Shell(Path stateRoot, InstantSource clock, Map<String, String> var
     }
 
     public Result run(String... arguments) {
+        return run(environment(), arguments);
+    }
+
+    public static Result run(Environment environment, String... arguments) {
         var out = new StringWriter();
         var err = new StringWriter();
         var exit =
-                Main.commandLine(environment(), arguments)
+                Main.commandLine(environment, arguments)
                         .setOut(new PrintWriter(out, true))
                         .setErr(new PrintWriter(err, true))
                         .execute(arguments);

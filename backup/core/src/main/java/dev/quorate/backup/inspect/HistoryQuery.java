@@ -2,6 +2,7 @@ package dev.quorate.backup.inspect;
 
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
+import dev.quorate.backup.snapshot.mvcc.KeyFilter;
 
 import java.time.Instant;
 import java.util.Optional;
@@ -13,7 +14,7 @@ import java.util.Optional;
 /// @param until excludes changes known to be later
 /// @param values true to include values
 public record HistoryQuery(
-        KeyScope keys,
+        KeyFilter keys,
         Optional<LineageId> lineage,
         long firstRevision,
         long lastRevision,
@@ -22,7 +23,7 @@ public record HistoryQuery(
         boolean values,
         boolean deletionsOnly) {
     /// Returns a query for all changes to the keys.
-    public static HistoryQuery of(KeyScope keys) {
+    public static HistoryQuery of(KeyFilter keys) {
         return new HistoryQuery(
                 keys, Optional.empty(), 0, Long.MAX_VALUE, Instant.MIN, Instant.MAX, false, false);
     }
@@ -48,6 +49,12 @@ public record HistoryQuery(
                 keys, lineage, firstRevision, lastRevision, from, to, values, deletionsOnly);
     }
 
+    /// Returns the same part of the history for other keys.
+    public HistoryQuery selecting(KeyFilter others) {
+        return new HistoryQuery(
+                others, lineage, firstRevision, lastRevision, since, until, values, deletionsOnly);
+    }
+
     public HistoryQuery withValues() {
         return new HistoryQuery(
                 keys, lineage, firstRevision, lastRevision, since, until, true, deletionsOnly);
@@ -63,10 +70,6 @@ public record HistoryQuery(
         return lineage.filter(named -> !named.equals(range.lineage())).isPresent()
                 || lastRevision <= range.last()
                 || until.isBefore(range.notAfter());
-    }
-
-    boolean hasNoTimeFilter() {
-        return since.equals(Instant.MIN) && until.equals(Instant.MAX);
     }
 
     boolean overlaps(TimelinePart range) {

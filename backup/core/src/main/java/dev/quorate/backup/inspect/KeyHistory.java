@@ -16,6 +16,7 @@ import dev.quorate.backup.log.LogCatalog.Unusable;
 import dev.quorate.backup.log.LogCursor;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.snapshot.mvcc.EncodedKeyValue;
 import dev.quorate.backup.snapshot.mvcc.KeyValue;
 import dev.quorate.manager.host.local.ScratchDirectory;
 
@@ -40,9 +41,12 @@ public record KeyHistory(
         TransferListener listener) {
     private static final byte[] NO_VALUE = new byte[0];
 
-    /// The maximum number of changes buffered for one revision. Beyond it, changes are emitted
-    /// before their exact time is known, so that deleting a million keys needs bounded memory.
-    private static final int BUFFERED_MAX = 10_000;
+    /// The changes of a revision wait for its times, which follow them. One deletion can have a
+    /// million keys, so the times of a revision beyond this size are read ahead.
+    private static final long BUFFERED_BYTES_MAX = 4 << 20;
+
+    /// The heap of a [KeyEvent] without its key and value.
+    private static final int EVENT_BYTES = 128;
 
     /// Reports what the identities cannot open as missing.
     ///
@@ -73,6 +77,7 @@ public record KeyHistory(
         private final LineageHistory chapter;
         private final LogCatalog readable;
         private final List<KeyEvent> buffered = new ArrayList<>();
+        private long bufferedBytes;
 
         Reading(
                 HistoryQuery query,
@@ -98,7 +103,8 @@ public record KeyHistory(
             long last = Math.min(last(range), query.lastRevision());
             long after = Math.max(first(range), query.firstRevision()) - 1;
             while (after < last) {
-                try (var cursor = log.read(readable, range.lineage(), after, scratch)) {
+                try (var cursor =
+                        log.read(readable, range.lineage(), after, scratch).fetchingAhead(last)) {
                     long reached = log(cursor, range, after, last);
                     if (reached >= last) {
                         return;
@@ -145,9 +151,8 @@ public record KeyHistory(
                 throws IOException, InterruptedException {
             long reached = after;
             while (reached < last && nextReadable(cursor)) {
-                long sub = 0;
-                while (cursor.nextEvent()) {
-                    take(cursor.deletion(), cursor.revision(), sub++, cursor.keyValue(), range);
+                for (long sub = 0; cursor.nextEvent(); sub++) {
+                    take(cursor, sub, range);
                 }
                 reached = cursor.revision();
                 flush(cursor.notBefore(), cursor.notAfter());
@@ -168,24 +173,29 @@ public record KeyHistory(
             }
         }
 
-        private void take(
-                boolean deletion, long revision, long sub, byte[] encoded, TimelinePart range)
-                throws IOException {
-            if (query.deletionsOnly() && !deletion) {
+        private void take(LogCursor cursor, long sub, Logged range) throws IOException {
+            EncodedKeyValue event = cursor.event();
+            if (!selects(cursor.deletion(), event.key())) {
                 return;
             }
-            var pair = KeyValue.decode(encoded);
-            if (!query.keys().contains(pair.key())) {
-                return;
+            KeyValue pair = query.values() ? event.decode() : event.decodeWithoutValue();
+            buffered.add(
+                    change(
+                            cursor.deletion(),
+                            cursor.revision(),
+                            sub,
+                            pair,
+                            event.valueLength(),
+                            range));
+            bufferedBytes += EVENT_BYTES + pair.key().length + pair.value().length;
+            if (bufferedBytes > BUFFERED_BYTES_MAX) {
+                LogCursor.Times times = cursor.timesAhead();
+                flush(times.notBefore(), times.notAfter());
             }
+        }
 
-            if (buffered.size() == BUFFERED_MAX && query.hasNoTimeFilter()) {
-                for (var change : buffered) {
-                    visitor.change(change);
-                }
-                buffered.clear();
-            }
-            buffered.add(change(deletion, revision, sub, pair, range));
+        private boolean selects(boolean deletion, byte[] key) {
+            return (deletion || !query.deletionsOnly()) && query.keys().contains(key);
         }
 
         private void flush(Instant notBefore, Instant notAfter) throws IOException {
@@ -195,6 +205,7 @@ public record KeyHistory(
                 }
             }
             buffered.clear();
+            bufferedBytes = 0;
         }
 
         /// Reports the revisions of an unusable segment as missing, and returns the revision to
@@ -282,31 +293,47 @@ public record KeyHistory(
                 if (Thread.interrupted()) {
                     throw new InterruptedException();
                 }
-                if (entries.bumpMark()
-                        || (query.deletionsOnly() && !entries.tombstone())
-                        || !query.keys().contains(entries.key())) {
+                if (entries.bumpMark() || !selects(entries.tombstone(), entries.key())) {
                     continue;
                 }
                 var made = chapter.timeBounds(entries.main(), range);
                 if (query.within(made.notBefore(), made.notAfter())) {
-                    var pair = KeyValue.decode(entries.encodedKeyValue());
+                    var pair =
+                            new KeyValue(
+                                    entries.key(),
+                                    entries.createRevision(),
+                                    entries.modRevision(),
+                                    entries.version(),
+                                    query.values() ? entries.value() : NO_VALUE,
+                                    entries.lease());
                     visitor.change(
-                            change(entries.tombstone(), entries.main(), entries.sub(), pair, range)
+                            change(
+                                            entries.tombstone(),
+                                            entries.main(),
+                                            entries.sub(),
+                                            pair,
+                                            entries.valueLength(),
+                                            range)
                                     .within(made.notBefore(), made.notAfter()));
                 }
             }
         }
 
-        private KeyEvent change(
-                boolean deletion, long revision, long sub, KeyValue pair, TimelinePart range) {
+        private static KeyEvent change(
+                boolean deletion,
+                long revision,
+                long sub,
+                KeyValue pair,
+                long valueBytes,
+                TimelinePart range) {
             return new KeyEvent(
                     range.lineage(),
                     revision,
                     sub,
                     Kind.of(deletion, pair),
                     pair.key(),
-                    query.values() ? pair.value() : NO_VALUE,
-                    pair.value().length,
+                    pair.value(),
+                    valueBytes,
                     deletion ? 0 : pair.createRevision(),
                     deletion ? 0 : pair.version(),
                     deletion ? 0 : pair.lease(),

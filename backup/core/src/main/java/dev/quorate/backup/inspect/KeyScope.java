@@ -1,12 +1,13 @@
 package dev.quorate.backup.inspect;
 
 import dev.quorate.KeyText;
+import dev.quorate.backup.snapshot.mvcc.KeyFilter;
 
 import java.util.Arrays;
 import java.util.List;
 
 /// Selects keys by prefix or by exact name.
-public sealed interface KeyScope {
+public sealed interface KeyScope extends KeyFilter {
     /// The scope of all keys with a prefix. An empty prefix selects all keys.
     record Prefix(byte[] bytes) implements KeyScope {}
 
@@ -17,6 +18,7 @@ public sealed interface KeyScope {
         return new Prefix(new byte[0]);
     }
 
+    @Override
     default boolean contains(byte[] key) {
         return switch (this) {
             case Prefix(var bytes) ->

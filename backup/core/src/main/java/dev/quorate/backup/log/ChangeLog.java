@@ -565,6 +565,11 @@ public final class ChangeLog {
         store.delete(entry.key());
     }
 
+    /// Returns the switch for the reuse of the segments that cursors have downloaded.
+    public SegmentReuse reuse() {
+        return fetcher.reuse();
+    }
+
     /// Returns a cursor over the contiguous changes of a lineage after a revision. Among
     /// overlapping segments it prefers the one that leads furthest, and it skips and reports
     /// corrupt ones. The caller closes the cursor.

@@ -1,5 +1,8 @@
 package dev.quorate.backup.log;
 
+import com.google.common.collect.Iterators;
+import com.google.common.collect.PeekingIterator;
+
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.LogCatalog.Entry;
@@ -10,23 +13,25 @@ import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.log.segment.LeaseGrant;
 import dev.quorate.backup.log.segment.SegmentCursor;
 import dev.quorate.backup.log.segment.SegmentException;
+import dev.quorate.backup.log.segment.SegmentFile;
+import dev.quorate.backup.snapshot.mvcc.EncodedKeyValue;
 import dev.quorate.manager.host.local.ScratchDirectory;
 
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /// Reads the archive across segments and returns each revision once, in order, even if segments
 /// overlap. Each segment is downloaded and checked before any of its events are returned, and must
@@ -41,7 +46,7 @@ public final class LogCursor implements AutoCloseable {
     /// The untried segments that start at or before the next revision.
     private final List<Entry> reached = new ArrayList<>();
 
-    private final Path file;
+    private final SegmentDownloads downloads;
     private final List<Unusable> unusable = new ArrayList<>();
     private final List<LeaseGrant> leases = new ArrayList<>();
     private final List<HashKvSample> samples = new ArrayList<>();
@@ -49,7 +54,13 @@ public final class LogCursor implements AutoCloseable {
     private Optional<ChainHash> hash = Optional.empty();
     private OptionalLong chain = OptionalLong.empty();
     private @Nullable Entry entry;
+    private @Nullable SegmentFile file;
     private @Nullable SegmentCursor segment;
+
+    /// A second cursor in the same segment, for [#timesAhead].
+    private @Nullable SegmentCursor lookahead;
+
+    private long expectedUpTo;
     private boolean emitted;
 
     /// The keyspace digest that the next segment must have at the current position.
@@ -68,13 +79,26 @@ public final class LogCursor implements AutoCloseable {
         this.catalog = catalog;
         this.ahead = new ArrayDeque<>(entries);
         this.position = after;
-        this.file = scratch.newFile();
+        this.downloads = new SegmentDownloads(fetcher, scratch);
     }
 
     /// Skips the segments that do not continue the data with this keyspace digest. Call it before
     /// the first revision is read.
     public LogCursor continuing(OptionalLong baseDigest) {
         digest = baseDigest;
+        return this;
+    }
+
+    /// Downloads the segments up to a revision before they are needed.
+    public LogCursor fetchingAhead(long lastRevision) {
+        expectedUpTo = lastRevision;
+        return this;
+    }
+
+    /// Saves scratch space if no later step reads these revisions again. The first and the last
+    /// segment stay reusable, because they also have adjacent revisions.
+    public LogCursor asLastReader() {
+        downloads.reuseOnlyEnds();
         return this;
     }
 
@@ -178,8 +202,9 @@ public final class LogCursor implements AutoCloseable {
                 if (entry.first() == position + 1) {
                     requireContinued(entry.segment().before());
                 }
-                segment = fetcher.read(fetcher.fetch(entry, file));
-
+                file = downloads.fetch(entry);
+                segment = fetcher.read(file);
+                downloads.fetchAhead(expectedAfter(entry));
                 return true;
             } catch (SegmentException damaged) {
                 abandon(damaged);
@@ -207,6 +232,32 @@ public final class LogCursor implements AutoCloseable {
                         Comparator.comparingLong((Entry candidate) -> end(candidate, runs))
                                 .thenComparing(this::fits)
                                 .thenComparingLong(Entry::last));
+    }
+
+    /// Returns the segments that [#next] will choose if none is damaged, as far as each begins
+    /// where the one before it ends.
+    private Iterator<Entry> expectedAfter(Entry opened) {
+        PeekingIterator<Entry> later = Iterators.peekingIterator(ahead.iterator());
+        return Stream.iterate(opened, Objects::nonNull, previous -> successor(previous, later))
+                .skip(1)
+                .iterator();
+    }
+
+    private @Nullable Entry successor(Entry previous, PeekingIterator<Entry> later) {
+        if (previous.last() >= expectedUpTo) {
+            return null;
+        }
+        Entry longest = null;
+        while (later.hasNext() && later.peek().first() <= previous.last() + 1) {
+            Entry candidate = later.next();
+            boolean continues =
+                    candidate.first() == previous.last() + 1
+                            && candidate.segment().before().equals(previous.segment().after());
+            if (continues && (longest == null || candidate.last() > longest.last())) {
+                longest = candidate;
+            }
+        }
+        return longest;
     }
 
     /// Returns the last revision of the run that contains the segment. Several archivers may each
@@ -263,9 +314,32 @@ public final class LogCursor implements AutoCloseable {
         return current().deletion();
     }
 
-    /// Returns the `mvccpb.KeyValue` of the current event, as etcd encoded it.
+    /// Returns the `mvccpb.KeyValue` of the current event, until the cursor advances.
+    public EncodedKeyValue event() {
+        return current().event();
+    }
+
+    /// Returns a copy of [#event], as etcd encoded it.
     public byte[] keyValue() {
         return current().keyValue();
+    }
+
+    /// The times of a revision; see [#notBefore] and [#notAfter].
+    public record Times(Instant notBefore, Instant notAfter) {}
+
+    /// Returns the times of the revision before its last event, for a reader that cannot hold all
+    /// its events. They follow the events, so this decompresses the segment a second time.
+    public Times timesAhead() throws IOException {
+        if (lookahead == null) {
+            lookahead = fetcher.read(Objects.requireNonNull(file));
+        }
+        while (lookahead.revision() < position && lookahead.nextRevision()) {
+            // Skip the earlier revisions.
+        }
+        while (lookahead.nextEvent()) {
+            // Skip the events.
+        }
+        return new Times(lookahead.notBefore(), lookahead.notAfter());
     }
 
     /// Returns the earliest possible commit time of the revision. Valid after its last event.
@@ -309,15 +383,17 @@ public final class LogCursor implements AutoCloseable {
     }
 
     private void closeSegment() throws IOException {
-        if (segment != null) {
-            segment.close();
+        try (var _ = segment;
+                var _ = lookahead) {
             segment = null;
+            lookahead = null;
         }
     }
 
     @Override
     public void close() throws IOException {
-        closeSegment();
-        Files.deleteIfExists(file);
+        try (downloads) {
+            closeSegment();
+        }
     }
 }

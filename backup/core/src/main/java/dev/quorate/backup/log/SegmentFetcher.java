@@ -44,6 +44,7 @@ final class SegmentFetcher {
     private final VerifyingKey trusted;
     private final AgeIdentities identities;
     private final Map<List<String>, Boolean> opened = new ConcurrentHashMap<>();
+    private final SegmentReuse reuse = new SegmentReuse();
 
     SegmentFetcher(BackupStore store, VerifyingKey trusted, AgeIdentities identities) {
         this.store = store;
@@ -173,6 +174,10 @@ final class SegmentFetcher {
             in.transferTo(out);
         }
         return SegmentFile.open(file, entry.lineage(), entry.name(), trusted);
+    }
+
+    SegmentReuse reuse() {
+        return reuse;
     }
 
     SegmentCursor read(SegmentFile fetched) throws IOException {

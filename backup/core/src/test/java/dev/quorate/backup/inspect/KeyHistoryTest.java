@@ -153,6 +153,22 @@ class KeyHistoryTest {
     }
 
     @Test
+    void placesRevisionsThatExceedTheBufferByTheirOwnTimes() throws Exception {
+        var ops = new ArrayList<Op>();
+        for (int i = 0; i < 40_000; i++) {
+            ops.add(Op.delete("k/" + i));
+        }
+        archive.segment(START, List.of(ops, ops, ops));
+
+        var read = archive.read(under("k/").times(TestArchive.at(3), TestArchive.at(3)));
+
+        assertThat(read)
+                .hasSize(40_001)
+                .contains("3.0 DELETED k/0")
+                .endsWith("3.39999 DELETED k/39999");
+    }
+
+    @Test
     void reportsUnreadableSnapshotAndContinues() throws Exception {
         archive.segment(LogPosition.start(LINEAGE, 9), puts("k", 1));
 

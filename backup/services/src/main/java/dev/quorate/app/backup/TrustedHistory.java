@@ -10,7 +10,9 @@ import dev.quorate.backup.inspect.KeyHistory;
 import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.log.SegmentReuse;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.SnapshotReuse;
 import dev.quorate.backup.repository.Successions.Replacement;
 import dev.quorate.backup.verify.HighWatermark;
 import dev.quorate.certs.VerifyingKey;
@@ -18,6 +20,7 @@ import dev.quorate.manager.host.local.ScratchDirectory;
 
 import org.jspecify.annotations.Nullable;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Optional;
@@ -131,6 +134,18 @@ public final class TrustedHistory {
                 Timeline.of(
                         branch.backups(), segments, branch.lineages().manifests(), clock.instant());
         return new KeyHistory(repository(), log, segments, timeline, scratch(), listener);
+    }
+
+    /// Keeps what one step of a question has downloaded for the next step, until the result is
+    /// closed.
+    public Closeable reuseDownloads() {
+        SnapshotReuse snapshots = repository().reader().reuse().open();
+        SegmentReuse segments = log.reuse().open();
+        return () -> {
+            try (snapshots) {
+                segments.close();
+            }
+        };
     }
 
     /// Returns the repository from which the snapshots are read.

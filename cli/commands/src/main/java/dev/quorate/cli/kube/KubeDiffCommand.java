@@ -8,8 +8,9 @@ import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.app.kube.ChangeReport;
 import dev.quorate.app.kube.ChangeReport.Difference;
 import dev.quorate.app.kube.ChangeReport.WrittenField;
-import dev.quorate.app.kube.ObjectDiffService;
 import dev.quorate.app.kube.ObjectQuery;
+import dev.quorate.app.kube.ReportItems;
+import dev.quorate.app.restore.KeyPoint;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.RevisionsOption;
 import dev.quorate.cli.option.TargetOptions;
@@ -30,6 +31,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import java.util.StringJoiner;
 
 /// Implements `quorate kube diff`.
 @Command(
@@ -127,62 +129,72 @@ public final class KubeDiffCommand extends ObjectCommand {
         if (earlier instanceof RestoreTarget.File && later instanceof RestoreTarget.File) {
             givenOptions().refuseBackupOptions();
         }
-        ChangeReport<Difference> report =
-                earlier instanceof RestoreTarget.File || later instanceof RestoreTarget.File
-                        ? compareWithFile(query, earlier, later)
-                        : withScope(null, scope -> compareInBackups(scope, query, earlier, later));
-        terminal().print(report, output.format, this::print);
+        boolean withFile =
+                earlier instanceof RestoreTarget.File || later instanceof RestoreTarget.File;
+        var printer = new ReportPrinter<Difference>(terminal(), output.format, this::print);
+        ChangeReport report =
+                printer.print(items ->
+                        withFile
+                                ? compareWithFile(query, earlier, later, items)
+                                : withScope(
+                                        null,
+                                        scope ->
+                                                compareInBackups(
+                                                        scope, query, earlier, later, items)));
+        printer.endText("No differences found.");
+        printer.printLeftOut(report);
         return finish(report.warnings());
     }
 
-    private ChangeReport<Difference> compareWithFile(
-            ObjectQuery query, RestoreTarget earlier, RestoreTarget later)
+    private ChangeReport compareWithFile(
+            ObjectQuery query,
+            RestoreTarget earlier,
+            RestoreTarget later,
+            ReportItems<Difference> items)
             throws IOException, InterruptedException {
         return withKeys(
+                query,
                 earlier,
                 "From",
                 from ->
                         withKeys(
+                                query,
                                 later,
                                 "To",
-                                to -> services().objectDiffs(withSavedKeys(query)).diff(from, to)));
+                                to ->
+                                        services()
+                                                .objectDiffs(withSavedKeys(query))
+                                                .diff(from, to, items)));
     }
 
-    private ChangeReport<Difference> compareInBackups(
-            BackupScope scope, ObjectQuery query, RestoreTarget earlier, RestoreTarget later)
+    private ChangeReport compareInBackups(
+            BackupScope scope,
+            ObjectQuery query,
+            RestoreTarget earlier,
+            RestoreTarget later,
+            ReportItems<Difference> items)
             throws IOException, InterruptedException {
         TrustedHistory stored = services().openHistory(scope, terminal());
-        ObjectDiffService service = services().objectDiffs(withSavedKeys(query));
-        // Both points may need the same snapshot.
-        try (var _ = scope.repository().reader().reuse().open()) {
-            return withPoint(
-                    stored,
-                    earlier,
-                    "From",
-                    from ->
-                            withPoint(
-                                    stored,
-                                    later,
-                                    "To",
-                                    to -> service.diff(stored, from, to, terminal())));
+        try (var _ = stored.reuseDownloads()) {
+            KeyPoint from = resolve(stored, earlier, "From");
+            KeyPoint to = resolve(stored, later, "To");
+            return services()
+                    .objectDiffs(withSavedKeys(query))
+                    .diff(stored, from, to, items, terminal());
         }
     }
 
-    private void print(ChangeReport<Difference> report) {
-        for (Difference item : report.items()) {
-            String writers =
-                    item.writers().isEmpty() ? "" : ", by " + String.join(", ", item.writers());
-            terminal().data(Text.printable(item.op() + "  " + item.key().text() + writers));
-            for (WrittenField field : item.changes()) {
-                for (String line : ObjectView.lines(List.of(field.change()), output.format)) {
-                    terminal().data("          " + line + writerRemark(item, field));
-                }
+    private void print(Difference item) {
+        String writers =
+                item.writers().isEmpty() ? "" : ", by " + String.join(", ", item.writers());
+        var text = new StringJoiner("\n");
+        text.add(Text.printable(item.op() + "  " + item.key().text() + writers));
+        for (WrittenField field : item.changes()) {
+            for (String line : ObjectView.lines(List.of(field.change()), output.format)) {
+                text.add("          " + line + writerRemark(item, field));
             }
         }
-        if (report.items().isEmpty()) {
-            terminal().data("No differences found.");
-        }
-        printLeftOut(report);
+        terminal().data(text.toString());
     }
 
     /// Names the writer of a field, unless the object's line has already done so.

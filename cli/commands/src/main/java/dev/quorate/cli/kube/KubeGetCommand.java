@@ -1,6 +1,7 @@
 package dev.quorate.cli.kube;
 
 import dev.quorate.app.kube.ObjectQuery;
+import dev.quorate.app.kube.ObjectReport;
 import dev.quorate.cli.output.Documents;
 import dev.quorate.cli.output.Format;
 
@@ -11,6 +12,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+
+import tools.jackson.databind.node.ObjectNode;
 
 import java.io.IOException;
 
@@ -50,21 +53,25 @@ public final class KubeGetCommand extends ObjectCommand {
             throw usageError("-o must be yaml or json");
         }
         ObjectQuery query = query(requireName(object), fields.presenter());
-        var report =
+        ObjectReport report =
                 withKeys(
+                        query,
                         target(target),
                         "Object as of",
-                        keys -> services().objects(withSavedKeys(query)).get(keys, terminal()));
-
-        for (var manifest : report.items()) {
-            terminal().stream(out -> {
-                if (format == Format.JSON) {
-                    Documents.printJson(manifest, out);
-                } else {
-                    ManifestYaml.print(manifest, out);
-                }
-            });
-        }
+                        keys ->
+                                services()
+                                        .objects(withSavedKeys(query))
+                                        .get(keys, this::print, terminal()));
         return finish(report.warnings());
+    }
+
+    private void print(ObjectNode manifest) {
+        terminal().stream(out -> {
+            if (format == Format.JSON) {
+                Documents.printJson(manifest, out);
+            } else {
+                ManifestYaml.print(manifest, out);
+            }
+        });
     }
 }

@@ -6,11 +6,12 @@ import dev.quorate.app.kube.ChangeReport;
 import dev.quorate.app.kube.ChangeReport.Version;
 import dev.quorate.app.kube.ObjectHistoryService;
 import dev.quorate.app.kube.ObjectQuery;
+import dev.quorate.app.kube.ReportItems;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.cli.option.HistoryRangeOptions;
 import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.output.Table;
+import dev.quorate.cli.output.RowStream;
 
 import org.jspecify.annotations.Nullable;
 
@@ -59,12 +60,19 @@ public final class KubeHistoryCommand extends ObjectCommand {
         ObjectQuery query = query(requireName(object), fields.presenter());
         HistoryQuery window =
                 range.query(KeyScope.all(), services().clock().instant(), spec.commandLine());
-        ChangeReport<Version> report = withScope(file, scope -> read(scope, query, window));
-        terminal().print(report, output.format, _ -> print(report, query));
+        RowStream rows = terminal().rows("REVISION", "TIME", "OP", "WRITER", "CHANGE");
+        var printer =
+                new ReportPrinter<Version>(
+                        terminal(), output.format, version -> print(rows, version));
+        ChangeReport report =
+                printer.print(items -> withScope(file, scope -> read(scope, query, window, items)));
+        printer.endTable(rows, "No changes found for %s.".formatted(query.filter().text()));
+        printer.printLeftOut(report);
         return finish(report.warnings());
     }
 
-    private ChangeReport<Version> read(BackupScope scope, ObjectQuery query, HistoryQuery window)
+    private ChangeReport read(
+            BackupScope scope, ObjectQuery query, HistoryQuery window, ReportItems<Version> items)
             throws IOException, InterruptedException {
         markIfUnverified(scope);
         ObjectHistoryService service =
@@ -72,24 +80,19 @@ public final class KubeHistoryCommand extends ObjectCommand {
                         .objectHistory(
                                 withSavedKeys(query), services().openHistory(scope, terminal()));
         return file == null
-                ? service.history(window, terminal())
-                : service.historyOfFile(window, terminal());
+                ? service.history(window, items, terminal())
+                : service.historyOfFile(window, items, terminal());
     }
 
-    private void print(ChangeReport<Version> report, ObjectQuery query) {
-        var table = new Table("REVISION", "TIME", "OP", "WRITER", "CHANGE");
-        for (Version version : report.items()) {
-            for (String line : lines(version)) {
-                table.row(
-                        Long.toString(version.revision()),
-                        (version.timed() ? "" : "≤") + Text.exactTime(version.time()),
-                        version.op(),
-                        version.writer().orElse(""),
-                        line);
-            }
+    private void print(RowStream rows, Version version) {
+        for (String line : lines(version)) {
+            rows.row(
+                    Long.toString(version.revision()),
+                    (version.timed() ? "" : "≤") + Text.exactTime(version.time()),
+                    version.op(),
+                    version.writer().orElse(""),
+                    line);
         }
-        terminal().data(table, "No changes found for %s.".formatted(query.filter().text()));
-        printLeftOut(report);
     }
 
     private List<String> lines(Version version) {

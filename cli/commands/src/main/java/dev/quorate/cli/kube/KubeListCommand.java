@@ -2,9 +2,12 @@ package dev.quorate.cli.kube;
 
 import dev.quorate.app.kube.ObjectPresenter;
 import dev.quorate.app.kube.ObjectQuery;
+import dev.quorate.app.kube.ObjectReport;
+import dev.quorate.app.kube.ObjectReport.Listed;
 import dev.quorate.backup.kubernetes.LabelSelector;
 import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.output.Table;
+import dev.quorate.cli.output.RowStream;
+import dev.quorate.restore.plan.RestoreTarget;
 
 import org.jspecify.annotations.Nullable;
 
@@ -49,35 +52,36 @@ public final class KubeListCommand extends ObjectCommand {
     public Integer call() throws IOException, InterruptedException {
         var labels = labels();
         ObjectQuery query = query(kinds, new ObjectPresenter(false, false));
-        var report =
+        RestoreTarget wanted = target(target);
+        RowStream rows = terminal().rows("NAMESPACE", "NAME", "REVISION", "CREATED", "NOTE");
+        var printer = new ReportPrinter<Listed>(terminal(), output.format, item -> row(rows, item));
+        ObjectReport report =
                 withKeys(
-                        target(target),
+                        query,
+                        wanted,
                         "Objects as of",
-                        keys -> services().objects(withSavedKeys(query)).list(keys, labels));
-        terminal()
-                .print(
-                        report,
-                        output.format,
-                        _ -> {
-                            var table =
-                                    new Table("NAMESPACE", "NAME", "REVISION", "CREATED", "NOTE");
-                            for (var item : report.items()) {
-                                String remark = "";
-                                if (item.kind().isEmpty()) {
-                                    remark = "unreadable";
-                                } else if (item.terminating()) {
-                                    remark = "terminating";
-                                }
-                                table.row(
-                                        item.key().namespace(),
-                                        item.key().qualifiedResource() + "/" + item.key().name(),
-                                        Long.toString(item.revision()),
-                                        item.created().orElse(""),
-                                        remark);
-                            }
-                            terminal().data(table, "No objects found.");
-                        });
+                        keys ->
+                                printer.print(items ->
+                                        services()
+                                                .objects(withSavedKeys(query))
+                                                .list(keys, labels, items)));
+        printer.endTable(rows, "No objects found.");
         return finish(report.warnings());
+    }
+
+    private static void row(RowStream rows, Listed item) {
+        String remark = "";
+        if (item.kind().isEmpty()) {
+            remark = "unreadable";
+        } else if (item.terminating()) {
+            remark = "terminating";
+        }
+        rows.row(
+                item.key().namespace(),
+                item.key().qualifiedResource() + "/" + item.key().name(),
+                Long.toString(item.revision()),
+                item.created().orElse(""),
+                remark);
     }
 
     private LabelSelector labels() {

@@ -5,11 +5,9 @@ import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.TrustedHistory;
-import dev.quorate.app.kube.ChangeReport;
 import dev.quorate.app.kube.ObjectPresenter;
 import dev.quorate.app.kube.ObjectQuery;
-import dev.quorate.app.restore.KeyRestoreService;
-import dev.quorate.backup.inspect.KeyScope;
+import dev.quorate.app.restore.KeyPoint;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectFilter;
 import dev.quorate.cli.command.BaseCommand;
@@ -21,6 +19,8 @@ import dev.quorate.cli.option.TargetOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.restore.keys.BackupKeys;
+import dev.quorate.restore.keys.StagedKeys;
+import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
 
 import org.jspecify.annotations.Nullable;
@@ -175,55 +175,48 @@ abstract class ObjectCommand extends BaseCommand {
         }
     }
 
+    /// Reads the selected objects at one point.
+    ///
     /// @param label introduces the revision that the target resolves to
-    final <T> T withKeys(RestoreTarget target, String label, Reader<BackupKeys, T> reader)
+    final <T> T withKeys(
+            ObjectQuery query, RestoreTarget target, String label, Reader<BackupKeys, T> reader)
             throws IOException, InterruptedException {
         var file = target instanceof RestoreTarget.File(var path) ? path : null;
         return withScope(
                 file,
-                scope ->
-                        withPoint(
-                                services().openHistory(scope, terminal()),
-                                target,
-                                label,
-                                point -> reader.read(point.keys())));
+                scope -> {
+                    TrustedHistory stored = services().openHistory(scope, terminal());
+                    try (StagedKeys staged = fetch(stored, query, target, label)) {
+                        return reader.read(staged.keys());
+                    }
+                });
     }
 
-    final <T> T withPoint(
-            TrustedHistory stored,
-            RestoreTarget target,
-            String label,
-            Reader<KeyRestoreService.Selection, T> reader)
+    private StagedKeys fetch(
+            TrustedHistory stored, ObjectQuery query, RestoreTarget target, String label)
             throws IOException, InterruptedException {
-        try (var selection = select(stored, target)) {
-            var point = selection.point();
-
-            terminal()
-                    .note(
-                            "%s revision %d%s"
-                                    .formatted(
-                                            label,
-                                            point.revision(),
-                                            point.time()
-                                                    .map(time ->
-                                                            ", archived "
-                                                                    + Text.exactTime(
-                                                                            time.notAfter()))
-                                                    .orElse("")));
-            return reader.read(selection);
+        try (var _ = stored.reuseDownloads()) {
+            return resolve(stored, target, label).fetch(withSavedKeys(query).keys(), terminal());
         }
     }
 
-    private KeyRestoreService.Selection select(TrustedHistory stored, RestoreTarget target)
+    /// Resolves a target, and prints its revision after the label.
+    final KeyPoint resolve(TrustedHistory stored, RestoreTarget target, String label)
             throws IOException, InterruptedException {
+        KeyPoint resolved;
         try {
             ObjectDecoder decoder = saved == null ? ObjectDecoder.DEFAULT : saved;
-            return services()
-                    .keyRestores(stored)
-                    .selectExisting(target, KeyScope.all(), decoder, terminal());
+            resolved = KeyPoint.resolve(stored, target, decoder, terminal());
         } catch (OperatorException refused) {
             throw refused.withRemedy(remedyFor(target, refused.remedy()));
         }
+        RestorePoint point = resolved.point();
+        String archived =
+                point.time()
+                        .map(time -> ", archived " + Text.exactTime(time.notAfter()))
+                        .orElse("");
+        terminal().note("%s revision %d%s".formatted(label, point.revision(), archived));
+        return resolved;
     }
 
     /// Adapts the remedy for a refused target to the options of this command.
@@ -235,15 +228,5 @@ abstract class ObjectCommand extends BaseCommand {
     final int finish(List<String> warnings) {
         warnings.forEach(terminal()::warning);
         return warnings.isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
-    }
-
-    /// Says how many changes a report leaves out.
-    final void printLeftOut(ChangeReport<?> report) {
-        if (report.controllerChanges() > 0) {
-            terminal()
-                    .data(
-                            "Left out %s that controllers make. Add --all-fields to show them."
-                                    .formatted(Text.count(report.controllerChanges(), "change")));
-        }
     }
 }

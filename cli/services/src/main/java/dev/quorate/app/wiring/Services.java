@@ -365,7 +365,7 @@ public final class Services {
     }
 
     public ObjectHistoryService objectHistory(ObjectQuery query, TrustedHistory history) {
-        return new ObjectHistoryService(query, history, keyHistory(history), keyRestores(history));
+        return new ObjectHistoryService(query, history, keyHistory(history));
     }
 
     public BackupService backups(BackupScope scope) {
@@ -528,7 +528,7 @@ public final class Services {
 
     public KubeRestoreService kubeRestores(
             TrustedHistory history, Optional<Cluster> cluster, ObjectDecoder decoder) {
-        return new KubeRestoreService(cluster, history, keyRestores(history), decoder);
+        return new KubeRestoreService(cluster, history, decoder);
     }
 
     public LiveStatus liveStatus(LiveStatus.Probes probes) {

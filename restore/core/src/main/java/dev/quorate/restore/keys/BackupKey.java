@@ -1,5 +1,6 @@
 package dev.quorate.restore.keys;
 
+import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.kubernetes.ResourceKey;
 
 import java.nio.charset.StandardCharsets;
@@ -13,6 +14,23 @@ public record BackupKey(
         byte[] key, byte[] value, long createRevision, long modRevision, long version, long lease) {
     /// The prefix of values that Kubernetes has encrypted at rest.
     private static final byte[] ENCRYPTED_PREFIX = {'k', '8', 's', ':', 'e', 'n', 'c', ':'};
+
+    /// Returns the version that a put has written.
+    public static BackupKey of(KeyEvent put) {
+        return new BackupKey(
+                put.key(),
+                put.value(),
+                put.createRevision(),
+                put.revision(),
+                put.version(),
+                put.lease());
+    }
+
+    /// Returns whether this is the version just before another. etcd counts the puts of a key, so
+    /// this needs no history.
+    public boolean precedes(BackupKey next) {
+        return createRevision == next.createRevision && version + 1 == next.version;
+    }
 
     /// Returns whether reading the value requires the API server's encryption key.
     public boolean encryptedByKubernetes() {

@@ -15,6 +15,9 @@ import dev.quorate.backup.inspect.TimelinePart;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectGuard;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
+import dev.quorate.backup.snapshot.mvcc.KeyFilter;
+
+import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -22,7 +25,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /// Searches the key history for the deletion of a Kubernetes object.
 ///
@@ -43,6 +48,7 @@ public record ObjectDeletionSearch(KeyHistory history, ObjectDecoder decoder) {
     /// Returns the last deletion of an object that a selection names.
     public Optional<KeyEvent> lastDeletion(ObjectSelection selection, Instant now)
             throws IOException, InterruptedException {
+        KeyFilter named = key -> decoder.key(key).filter(selection::names).isPresent();
         for (var since :
                 List.of(
                         now.minus(Duration.ofHours(1)),
@@ -50,11 +56,9 @@ public record ObjectDeletionSearch(KeyHistory history, ObjectDecoder decoder) {
                         Instant.MIN)) {
             var deletions = new ArrayList<KeyEvent>();
             read(
-                    HistoryQuery.of(KeyScope.all()).deletions().times(since, Instant.MAX),
-                    change ->
-                            decoder.key(change.key())
-                                    .filter(selection::names)
-                                    .ifPresent(_ -> deletions.add(change)),
+                    HistoryQuery.of(named).deletions().times(since, Instant.MAX),
+                    _ -> true,
+                    deletions::add,
                     _ -> {});
             if (!deletions.isEmpty()) {
                 return Optional.of(deletions.getLast());
@@ -70,22 +74,18 @@ public record ObjectDeletionSearch(KeyHistory history, ObjectDecoder decoder) {
     public Start start(byte[] key, LineageId lineage, long last)
             throws IOException, InterruptedException {
         var query = HistoryQuery.of(new KeyScope.Key(key)).withValues();
-        var changes = new ArrayList<KeyEvent>();
-        Consumer<KeyEvent> collect =
-                change -> {
-                    if (change.lineage().equals(lineage)
-                            && change.kind() != KeyEvent.Kind.DELETED) {
-                        changes.add(change);
-                    }
-                };
-        for (int i = 0; i < LOOKBACKS.size() && changes.isEmpty(); i++) {
-            read(query.revisions(last - LOOKBACKS.get(i), last), collect, _ -> {});
+        Predicate<KeyEvent> isPut =
+                change ->
+                        change.lineage().equals(lineage) && change.kind() != KeyEvent.Kind.DELETED;
+        var found = new AtomicReference<KeyEvent>();
+        for (int i = 0; i < LOOKBACKS.size() && found.get() == null; i++) {
+            read(query.revisions(last - LOOKBACKS.get(i), last), isPut, found::set, _ -> {});
         }
-        if (changes.isEmpty()) {
+        KeyEvent newest = found.get();
+        if (newest == null) {
             return new Start(last, List.of());
         }
 
-        KeyEvent newest = changes.getLast();
         try {
             Optional<Instant> requested = requested(newest);
             if (requested.isEmpty()) {
@@ -93,22 +93,15 @@ public record ObjectDeletionSearch(KeyHistory history, ObjectDecoder decoder) {
             }
 
             var gaps = new ArrayList<TimelinePart.Missing>();
-            changes.clear();
+            var terminating = new TerminatingVersions(newest.createRevision());
             read(
                     query.revisions(newest.createRevision(), last)
                             .times(requested.get().minus(CLOCK_SKEW_MAX), Instant.MAX),
-                    collect,
+                    isPut,
+                    terminating::add,
                     gaps::add);
-            KeyEvent first = newest;
-            long intact = newest.createRevision();
-            for (var change : changes.reversed()) {
-                if (requested(change).isEmpty()) {
-                    intact = change.revision();
-                    break;
-                }
-                first = change;
-            }
-            requireNoGap(gaps, intact, first);
+            KeyEvent first = terminating.first().orElse(newest);
+            requireNoGap(gaps, terminating.intact, first);
             String explanation =
                     "Kubernetes began to delete the object at revision %d, %s. Using the revision before it."
                             .formatted(first.revision(), Text.time(requested.get()));
@@ -120,6 +113,41 @@ public record ObjectDeletionSearch(KeyHistory history, ObjectDecoder decoder) {
                 return new Start(last, List.of());
             }
             throw encrypted(unreadable, newest, last);
+        }
+    }
+
+    /// Finds the versions at the end of an object's history that are all terminating.
+    private final class TerminatingVersions {
+        /// A revision at which the object was not yet terminating.
+        private long intact;
+
+        private @Nullable KeyEvent first;
+        private @Nullable UnreadableValueException unreadable;
+
+        TerminatingVersions(long created) {
+            this.intact = created;
+        }
+
+        void add(KeyEvent put) {
+            try {
+                if (requested(put).isEmpty()) {
+                    intact = put.revision();
+                    first = null;
+                    unreadable = null;
+                } else if (first == null) {
+                    first = put;
+                }
+            } catch (UnreadableValueException failed) {
+                unreadable = failed;
+            }
+        }
+
+        /// @throws UnreadableValueException if a version after the last intact one is unreadable
+        Optional<KeyEvent> first() throws UnreadableValueException {
+            if (unreadable != null) {
+                throw unreadable;
+            }
+            return Optional.ofNullable(first);
         }
     }
 
@@ -180,7 +208,10 @@ public record ObjectDeletionSearch(KeyHistory history, ObjectDecoder decoder) {
     }
 
     private void read(
-            HistoryQuery query, Consumer<KeyEvent> changes, Consumer<TimelinePart.Missing> gaps)
+            HistoryQuery query,
+            Predicate<KeyEvent> wanted,
+            Consumer<KeyEvent> changes,
+            Consumer<TimelinePart.Missing> gaps)
             throws IOException, InterruptedException {
         history.read(
                 query,
@@ -190,7 +221,9 @@ public record ObjectDeletionSearch(KeyHistory history, ObjectDecoder decoder) {
 
                     @Override
                     public void change(KeyEvent change) {
-                        changes.accept(change);
+                        if (wanted.test(change)) {
+                            changes.accept(change);
+                        }
                     }
 
                     @Override

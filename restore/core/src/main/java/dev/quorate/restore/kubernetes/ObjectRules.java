@@ -151,6 +151,19 @@ public final class ObjectRules {
                 .findFirst();
     }
 
+    /// Reduces an object that its controller replaces to what identifies it, and says whether it
+    /// has finished.
+    static void shrinkIfReplaced(ResourceKey key, ObjectNode object) {
+        if (!isReplica(key) || controller(key, object).isEmpty()) {
+            return;
+        }
+        object.retain("apiVersion", "kind", "metadata", "status");
+        object.withObjectProperty("metadata").retain("name", "uid", "ownerReferences");
+        if (object.path("status") instanceof ObjectNode status) {
+            status.retain(resource(key).equals("jobs") ? "conditions" : "phase");
+        }
+    }
+
     public static boolean isTerminating(JsonNode object) {
         return object.path("metadata").path("deletionTimestamp").isString();
     }

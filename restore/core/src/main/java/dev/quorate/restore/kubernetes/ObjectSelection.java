@@ -7,6 +7,7 @@ import dev.quorate.backup.kubernetes.ObjectFilter;
 import dev.quorate.backup.kubernetes.ObjectGuard;
 import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
+import dev.quorate.backup.snapshot.mvcc.KeyFilter;
 import dev.quorate.restore.keys.BackupKey;
 import dev.quorate.restore.keys.BackupKeys;
 
@@ -23,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -33,6 +35,8 @@ import java.util.stream.Collectors;
 /// @param kind a kind or a resource, optionally followed by `.GROUP`
 /// @param namespace empty for a cluster-scoped object
 public record ObjectSelection(String kind, String namespace, String name) {
+    private static final Set<String> RELATIONS = Set.of("uid", "ownerReferences");
+
     /// An object in a backup.
     ///
     /// @param object empty if the value is unreadable, for the reason in `problem`
@@ -105,6 +109,17 @@ public record ObjectSelection(String kind, String namespace, String name) {
         return ObjectFilter.named(kind, namespace, name).arguments();
     }
 
+    /// Returns the keys that [#read] needs.
+    public KeyFilter keys(ObjectDecoder decoder) {
+        return key -> decoder.key(key).filter(this::mayInclude).isPresent();
+    }
+
+    /// The machine of a deleted node is probably gone, and a kubelet registers its own.
+    private boolean mayInclude(ResourceKey key) {
+        return names(key)
+                || !(ObjectRules.isTransient(key) || ObjectRules.resource(key).equals("nodes"));
+    }
+
     /// Reads the selected objects. Returns no entries if the named object does not exist.
     public Contents read(BackupKeys keys, ObjectDecoder decoder)
             throws IOException, InterruptedException {
@@ -116,11 +131,8 @@ public record ObjectSelection(String kind, String namespace, String name) {
         forEach(
                 keys,
                 decoder,
-                // The machine of a deleted node is probably gone, and a kubelet registers its own.
-                key ->
-                        names(key)
-                                || !(ObjectRules.isTransient(key)
-                                        || ObjectRules.resource(key).equals("nodes")),
+                this::mayInclude,
+                (_, stored) -> decoder.decodeMetadata(stored.key(), stored.value(), RELATIONS),
                 entry -> {
                     uids.put(entry.key(), entry.uid());
                     entry.parents()
@@ -144,7 +156,12 @@ public record ObjectSelection(String kind, String namespace, String name) {
             }
         }
         var entries = new ArrayList<Entry>();
-        forEach(keys, decoder, selected::contains, entries::add);
+        forEach(
+                keys,
+                decoder,
+                selected::contains,
+                (key, stored) -> decodeForRestore(key, stored, decoder),
+                entries::add);
         // A cluster-scoped object can own objects in any namespace.
         var scopes =
                 selected.stream()
@@ -192,22 +209,38 @@ public record ObjectSelection(String kind, String namespace, String name) {
         }
     }
 
+    /// A namespace can have more Pods than fit in memory, and they are left to their controllers.
+    private DecodedObject decodeForRestore(ResourceKey key, BackupKey stored, ObjectDecoder decoder)
+            throws UnreadableValueException {
+        DecodedObject object = decoder.decode(stored.key(), stored.value());
+        return ObjectGuard.call(() -> {
+            if (!names(key)) {
+                ObjectRules.shrinkIfReplaced(key, object.json());
+            }
+            return object;
+        });
+    }
+
+    private interface Decoding {
+        DecodedObject of(ResourceKey key, BackupKey stored) throws UnreadableValueException;
+    }
+
     private static void forEach(
             BackupKeys keys,
             ObjectDecoder decoder,
             Predicate<ResourceKey> filter,
+            Decoding decoding,
             Consumer<Entry> visitor)
             throws IOException, InterruptedException {
         keys.forEach(stored ->
                 decoder.key(stored.key())
                         .filter(filter)
-                        .ifPresent(key -> visitor.accept(decode(key, stored, decoder))));
+                        .ifPresent(key -> visitor.accept(decode(key, stored, decoding))));
     }
 
-    private static Entry decode(ResourceKey key, BackupKey stored, ObjectDecoder decoder) {
+    private static Entry decode(ResourceKey key, BackupKey stored, Decoding decoding) {
         try {
-            return ObjectGuard.call(
-                    () -> Entry.of(key, decoder.decode(stored.key(), stored.value())));
+            return ObjectGuard.call(() -> Entry.of(key, decoding.of(key, stored)));
         } catch (UnreadableValueException unreadable) {
             return Entry.unreadable(key, unreadable);
         }

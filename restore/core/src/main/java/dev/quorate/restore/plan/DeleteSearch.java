@@ -163,7 +163,8 @@ record DeleteSearch(
                     || !generationsIn(snapshots.getFirst()).isEmpty();
         }
 
-        private Optional<Answer> searchArchive(TimelinePart.Logged part) throws IOException {
+        private Optional<Answer> searchArchive(TimelinePart.Logged part)
+                throws IOException, InterruptedException {
             var newestFirst =
                     catalog.segments(lineage).stream()
                             .filter(entry ->
@@ -171,21 +172,18 @@ record DeleteSearch(
                             .filter(entry -> !entry.segment().notBefore().isAfter(until))
                             .sorted(Comparator.comparingLong(Entry::last).reversed())
                             .toList();
-            for (var segment : newestFirst) {
-                LogSearch.KeyChanges changes = log.changesOf(new EncodedKey(key), segment, until);
-                lastSeen = Math.max(lastSeen, changes.lastPut());
-                Optional<RevisionTime> found = changes.lastDeletion();
-                if (found.isPresent()) {
-                    RevisionTime time = found.get();
-                    if (time.notAfter().isAfter(until)) {
-                        return Optional.of(uncertainTime(time));
-                    }
-                    return Optional.of(
-                            new Deletion(
-                                    lineage, time.revision(), found, lastSeen > time.revision()));
-                }
+            LogSearch.KeyChanges changes = log.lastChangesOf(key, newestFirst, until);
+            lastSeen = Math.max(lastSeen, changes.lastPut());
+            Optional<RevisionTime> found = changes.lastDeletion();
+            if (found.isEmpty()) {
+                return Optional.empty();
             }
-            return Optional.empty();
+            RevisionTime time = found.get();
+            if (time.notAfter().isAfter(until)) {
+                return Optional.of(uncertainTime(time));
+            }
+            return Optional.of(
+                    new Deletion(lineage, time.revision(), found, lastSeen > time.revision()));
         }
 
         private List<Generation> generationsIn(Manifest snapshot)

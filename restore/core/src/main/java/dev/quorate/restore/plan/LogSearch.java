@@ -1,5 +1,6 @@
 package dev.quorate.restore.plan;
 
+import dev.quorate.BackgroundTask;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -11,13 +12,18 @@ import dev.quorate.backup.log.LogCursor;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 
 /// Answers queries that require reading the contents of archive segments.
 public record LogSearch(Reading reading) {
+    private static final int READS_MAX = 8;
+
     /// Opens the archive of a lineage after a revision; see [dev.quorate.backup.log.ChangeLog].
     @FunctionalInterface
     public interface Reading {
@@ -74,12 +80,40 @@ public record LogSearch(Reading reading) {
         }
     }
 
-    /// The changes of one key in a segment that may have happened by some time.
+    /// The changes of one key that may have happened by some time.
     ///
     /// @param lastPut the revision of the last put, or 0
     record KeyChanges(Optional<RevisionTime> lastDeletion, long lastPut) {}
 
-    KeyChanges changesOf(EncodedKey key, Entry segment, Instant time) throws IOException {
+    /// Searches segments until one has a deletion of the key. Most deletions are recent, so it
+    /// reads further ahead only as the search goes on.
+    KeyChanges lastChangesOf(byte[] key, List<Entry> newestFirst, Instant time)
+            throws IOException, InterruptedException {
+        var reads = new ArrayDeque<BackgroundTask<KeyChanges>>();
+        Iterator<Entry> unread = newestFirst.iterator();
+        long lastPut = 0;
+        try {
+            for (int searched = 0; searched < newestFirst.size(); searched++) {
+                while (unread.hasNext() && reads.size() < Math.clamp(searched, 1, READS_MAX)) {
+                    Entry segment = unread.next();
+                    reads.add(
+                            new BackgroundTask<>(
+                                    "search-segment", () -> changesOf(key, segment, time)));
+                }
+                KeyChanges changes = reads.element().get();
+                reads.remove().close();
+                lastPut = Math.max(lastPut, changes.lastPut());
+                if (changes.lastDeletion().isPresent()) {
+                    return new KeyChanges(changes.lastDeletion(), lastPut);
+                }
+            }
+            return new KeyChanges(Optional.empty(), lastPut);
+        } finally {
+            reads.forEach(BackgroundTask::close);
+        }
+    }
+
+    private KeyChanges changesOf(byte[] key, Entry segment, Instant time) throws IOException {
         var lastDeletion = Optional.<RevisionTime>empty();
         long lastPut = 0;
         try (var cursor = reading.after(segment.lineage(), segment.first() - 1)) {
@@ -87,7 +121,7 @@ public record LogSearch(Reading reading) {
                 boolean deleted = false;
                 boolean put = false;
                 while (cursor.nextEvent()) {
-                    if (key.isKeyOf(cursor.keyValue())) {
+                    if (Arrays.equals(cursor.event().key(), key)) {
                         deleted |= cursor.deletion();
                         put |= !cursor.deletion();
                     }

@@ -9,33 +9,44 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.LogCursor;
+import dev.quorate.backup.snapshot.mvcc.EncodedKeyValue;
 import dev.quorate.backup.snapshot.mvcc.Event;
 import dev.quorate.backup.snapshot.mvcc.EventSource;
+import dev.quorate.backup.snapshot.mvcc.KeyFilter;
 import dev.quorate.io.DiskReserve;
 
-import java.io.BufferedOutputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.channels.FileChannel.MapMode;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.OptionalLong;
+import java.util.zip.CRC32C;
 
 /// A local copy of archived changes, so that the rebuild can read them repeatedly after one
 /// download. The file is memory-mapped, so heap use stays constant.
+///
+/// Of a value that is not selected, it keeps only the length and a checksum. That is enough to
+/// compare the changes with the cluster's HashKV.
 public final class EventSpool implements EventSource, AutoCloseable {
     private static final ValueLayout.OfLong LONG =
             ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
     private static final ValueLayout.OfInt INT =
             ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
 
-    /// Revision, sub-revision, deletion flag and length.
-    private static final long HEAD_BYTES = Long.BYTES + Integer.BYTES + 1 + Integer.BYTES;
+    /// Where the fields of a change begin. The revision comes first, and the `KeyValue` last.
+    private static final int SUB_AT = Long.BYTES;
+
+    private static final int DELETION_AT = SUB_AT + Integer.BYTES;
+    private static final int OMITTED_BYTES_AT = DELETION_AT + 1;
+    private static final int OMITTED_CRC_AT = OMITTED_BYTES_AT + Integer.BYTES;
+    private static final int LENGTH_AT = OMITTED_CRC_AT + Integer.BYTES;
+    private static final int HEAD_BYTES = LENGTH_AT + Integer.BYTES;
 
     private static final int BUFFER_BYTES = 256 << 10;
 
@@ -58,22 +69,16 @@ public final class EventSpool implements EventSource, AutoCloseable {
     /// @param cursor positioned after the snapshot's revision
     /// @throws OperatorException [Failure#MISMATCH] if the archive ends before the revision
     @SuppressWarnings("MustBeClosedChecker") // close() closes the arena.
-    public static EventSpool fill(Path file, LogCursor cursor, LineageId lineage, long upTo)
+    public static EventSpool fill(
+            Path file, LogCursor cursor, LineageId lineage, long upTo, KeyFilter selected)
             throws IOException {
         try (var channel = DiskReserve.open(file, CREATE_NEW, READ)) {
-            var out =
-                    new DataOutputStream(
-                            new BufferedOutputStream(
-                                    Channels.newOutputStream(channel), BUFFER_BYTES));
+            var out = new Writing(channel, selected);
             var received = Instant.EPOCH;
             var digest = OptionalLong.empty();
             while (cursor.revision() < upTo && cursor.nextRevision()) {
                 for (int sub = 0; cursor.nextEvent(); sub++) {
-                    out.writeLong(cursor.revision());
-                    out.writeInt(sub);
-                    out.writeBoolean(cursor.deletion());
-                    out.writeInt(cursor.keyValue().length);
-                    out.write(cursor.keyValue());
+                    out.add(cursor, sub);
                 }
                 received = cursor.notAfter();
                 digest = cursor.digest();
@@ -128,6 +133,59 @@ public final class EventSpool implements EventSource, AutoCloseable {
         arena.close();
     }
 
+    private static final class Writing {
+        private final FileChannel channel;
+        private final KeyFilter selected;
+        private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
+        private final CRC32C checksum = new CRC32C();
+
+        Writing(FileChannel channel, KeyFilter selected) {
+            this.channel = channel;
+            this.selected = selected;
+        }
+
+        void add(LogCursor cursor, int sub) throws IOException {
+            EncodedKeyValue event = cursor.event();
+            ByteBuffer bytes = event.bytes();
+            int length = bytes.remaining();
+            int kept = isSelected(event) ? length : event.bytesBeforeValue();
+            checksum.reset();
+            checksum.update(bytes.array(), bytes.position() + kept, length - kept);
+
+            if (buffer.remaining() < HEAD_BYTES + kept) {
+                flush();
+            }
+            buffer.putLong(cursor.revision())
+                    .putInt(sub)
+                    .put((byte) (cursor.deletion() ? 1 : 0))
+                    .putInt(length - kept)
+                    .putInt((int) checksum.getValue())
+                    .putInt(kept);
+            bytes.limit(bytes.position() + kept);
+            if (kept <= buffer.remaining()) {
+                buffer.put(bytes);
+            } else {
+                flush();
+                write(bytes);
+            }
+        }
+
+        private boolean isSelected(EncodedKeyValue event) throws IOException {
+            return selected.equals(KeyFilter.ALL) || selected.contains(event.key());
+        }
+
+        void flush() throws IOException {
+            write(buffer.flip());
+            buffer.clear();
+        }
+
+        private void write(ByteBuffer bytes) throws IOException {
+            while (bytes.hasRemaining()) {
+                channel.write(bytes);
+            }
+        }
+    }
+
     private final class Reading implements Cursor {
         private final long after;
         private long next;
@@ -144,19 +202,22 @@ public final class EventSpool implements EventSource, AutoCloseable {
                 if (at >= content.byteSize()) {
                     return false;
                 }
-                next = at + HEAD_BYTES + content.get(INT, at + HEAD_BYTES - Integer.BYTES);
+                next = at + HEAD_BYTES + content.get(INT, at + LENGTH_AT);
             } while (content.get(LONG, at) <= after);
             return true;
         }
 
         @Override
         public Event event() {
-            var deletion = content.get(ValueLayout.JAVA_BYTE, at + Long.BYTES + Integer.BYTES) != 0;
+            var deletion = content.get(ValueLayout.JAVA_BYTE, at + DELETION_AT) != 0;
             return new Event(
                     content.get(LONG, at),
-                    content.get(INT, at + Long.BYTES),
+                    content.get(INT, at + SUB_AT),
                     deletion ? Event.Kind.DELETE : Event.Kind.PUT,
-                    content.asSlice(at + HEAD_BYTES, next - at - HEAD_BYTES));
+                    content.asSlice(at + HEAD_BYTES, next - at - HEAD_BYTES),
+                    new Event.Omitted(
+                            content.get(INT, at + OMITTED_BYTES_AT),
+                            content.get(INT, at + OMITTED_CRC_AT)));
         }
 
         @Override

@@ -10,6 +10,7 @@ import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Unusable;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.snapshot.mvcc.KeyFilter;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.restore.plan.LogSearch;
@@ -36,7 +37,8 @@ import java.util.stream.Collectors;
 /// @param corrupt the segments found to be corrupt
 /// @param leases the leases that an interrupted restore used, because segments merged since then
 ///   also contain later ones; empty to read them from the segments
-/// @param keysOnly whether the reader restores no users and roles
+/// @param keys the selection of a reader of keys, to whom users and roles do not matter; empty for
+///   a restore
 public record RestoreRepository(
         BackupRepository backups,
         ChangeLog log,
@@ -44,13 +46,13 @@ public record RestoreRepository(
         Optional<RestorableCatalog> fallbacks,
         Set<ObjectKey> corrupt,
         Optional<ArchivedLeases> leases,
-        boolean keysOnly) {
+        Optional<KeyFilter> keys) {
     public RestoreRepository(
             BackupRepository backups,
             ChangeLog log,
             LogCatalog catalog,
             Optional<RestorableCatalog> fallbacks) {
-        this(backups, log, catalog, fallbacks, Set.of(), Optional.empty(), false);
+        this(backups, log, catalog, fallbacks, Set.of(), Optional.empty(), Optional.empty());
     }
 
     public RestoreRepository(BackupRepository backups, ChangeLog log, LogCatalog catalog) {
@@ -93,19 +95,31 @@ public record RestoreRepository(
             RestoreChain chain, ScratchDirectory scratch, TransferListener listener)
             throws IOException, InterruptedException {
         backups.reader().requireDecryptable(chain.base().manifest());
-        scratch.requireSpace(chain.rawBytes() - backups.reader().reuse().bytes());
+        scratch.requireSpace(scratchBytes(chain) - backups.reader().reuse().bytes());
         return StagedInputs.fetch(this, chain, scratch, listener);
     }
 
+    /// Returns the keys whose values are needed.
+    KeyFilter selected() {
+        return keys.orElse(KeyFilter.ALL);
+    }
+
+    /// Returns the space that the inputs are known to take. The size of a selection shows only
+    /// while it is written.
+    long scratchBytes(RestoreChain chain) {
+        return keys.isPresent() ? chain.base().manifest().raw().bytes() : chain.rawBytes();
+    }
+
     /// Returns a copy for a reader of keys, whose fallback may have any users and roles.
-    public RestoreRepository forKeys() {
-        return new RestoreRepository(backups, log, catalog, fallbacks, corrupt, leases, true);
+    public RestoreRepository forKeys(KeyFilter selected) {
+        return new RestoreRepository(
+                backups, log, catalog, fallbacks, corrupt, leases, Optional.of(selected));
     }
 
     /// Returns a copy that allows no fallback to another chain.
     public RestoreRepository withoutFallback() {
         return new RestoreRepository(
-                backups, log, catalog, Optional.empty(), corrupt, leases, keysOnly);
+                backups, log, catalog, Optional.empty(), corrupt, leases, keys);
     }
 
     /// Returns a copy for resuming after a member already has its data.
@@ -113,13 +127,13 @@ public record RestoreRepository(
     /// @param found the leases in that data
     public RestoreRepository resuming(ArchivedLeases found) {
         return new RestoreRepository(
-                backups, log, catalog, Optional.empty(), corrupt, Optional.of(found), keysOnly);
+                backups, log, catalog, Optional.empty(), corrupt, Optional.of(found), keys);
     }
 
     /// Like [#resuming(ArchivedLeases)], if the interrupted restore has recorded no leases.
     public RestoreRepository resuming() {
         return new RestoreRepository(
-                backups, log, catalog, Optional.empty(), corrupt, Optional.empty(), keysOnly);
+                backups, log, catalog, Optional.empty(), corrupt, Optional.empty(), keys);
     }
 
     /// Returns a copy without the given segments. Lists the archive again, because missing segments
@@ -136,23 +150,23 @@ public record RestoreRepository(
                 catalog.segments().stream()
                         .map(entry -> entry.segment().keyspace().writer())
                         .collect(Collectors.toSet());
-        var keys = new HashSet<>(corrupt);
-        more.forEach(unusable -> keys.add(unusable.key()));
+        var skipped = new HashSet<>(corrupt);
+        more.forEach(unusable -> skipped.add(unusable.key()));
         return new RestoreRepository(
                 backups,
                 log,
                 catalog.withSegments(
                         now.segments().stream()
                                 .filter(entry ->
-                                        !keys.contains(entry.key())
+                                        !skipped.contains(entry.key())
                                                 && boundaries.contains(entry.segment().before())
                                                 && writers.contains(
                                                         entry.segment().keyspace().writer()))
                                 .toList()),
                 fallbacks,
-                Set.copyOf(keys),
+                Set.copyOf(skipped),
                 leases,
-                keysOnly);
+                keys);
     }
 
     /// Returns a copy without the given backup.
@@ -164,7 +178,7 @@ public record RestoreRepository(
                 fallbacks.map(all -> all.without(base)),
                 corrupt,
                 leases,
-                keysOnly);
+                keys);
     }
 
     /// Returns the best remaining chain to the same revision. It must have the users and roles of
@@ -175,7 +189,7 @@ public record RestoreRepository(
                         all.withLog(catalog)
                                 .withUsersOf(chain.base())
                                 .chain(chain.lineage(), chain.revision()));
-        if (same.isEmpty() && (keysOnly || catalog.mismatchAllowed())) {
+        if (same.isEmpty() && (keys.isPresent() || catalog.mismatchAllowed())) {
             return anyFallbackFor(chain);
         }
         return same;

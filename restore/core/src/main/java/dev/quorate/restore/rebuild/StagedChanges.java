@@ -55,9 +55,13 @@ record StagedChanges(
         try (var cursor =
                 source.log()
                         .read(source.catalog(), chain.lineage(), from, scratch)
-                        .continuing(baseDigest)) {
+                        .continuing(baseDigest)
+                        .fetchingAhead(chain.revision())
+                        .asLastReader()) {
             try {
-                var spool = EventSpool.fill(file, cursor, chain.lineage(), chain.revision());
+                var spool =
+                        EventSpool.fill(
+                                file, cursor, chain.lineage(), chain.revision(), source.selected());
                 listener.transferred(chain.segmentBytes());
                 return new StagedChanges(
                         chain,
@@ -93,7 +97,7 @@ record StagedChanges(
         }
         var other = fallback.get();
         Files.deleteIfExists(file);
-        scratch.requireSpace(other.rawBytes());
+        scratch.requireSpace(left.scratchBytes(other));
         listener.warning(RestoreRepository.fallbackWarning(refusal, chain, other));
         return fetch(left, other, file, scratch, listener);
     }

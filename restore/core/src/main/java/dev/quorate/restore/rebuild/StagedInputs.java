@@ -95,7 +95,7 @@ public final class StagedInputs implements AutoCloseable {
             changes = null;
             Files.deleteIfExists(eventFile);
             Files.deleteIfExists(baseFile);
-            scratch.requireSpace(other.get().rawBytes());
+            scratch.requireSpace(left.scratchBytes(other.get()));
             listener.warning(RestoreRepository.fallbackWarning(damaged, planned, other.get()));
             download(left, other.get(), scratch, listener);
             return;
@@ -203,6 +203,9 @@ public final class StagedInputs implements AutoCloseable {
 
     /// Returns the data that a restore writes: with the leases, and without the source's alarms.
     Rebuild restoredData() throws IOException, InterruptedException {
+        if (repository.keys().isPresent()) {
+            throw new IllegalStateException("only the selected values were kept");
+        }
         return rebuild().leases(leases(), LEASE_SECONDS_ASSUMED).withoutAlarms();
     }
 

@@ -2,7 +2,8 @@ package dev.quorate.restore.revert;
 
 import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.inspect.KeyScope;
-import dev.quorate.backup.snapshot.rebuild.Rebuild;
+import dev.quorate.backup.snapshot.mvcc.KeyFilter;
+import dev.quorate.restore.keys.BackupKeys;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -32,10 +33,13 @@ public interface ChangeCollector extends Closeable {
     /// Returns whether [#addValuesBefore] matters.
     boolean needsValuesBefore();
 
-    /// Reads the values from before the first selected change, in one pass.
+    /// Returns the keys whose values from before the window matter.
+    KeyFilter neededBefore();
+
+    /// Takes the values of [#neededBefore] from before the first selected change.
     ///
     /// @return false if a key that the window has overwritten or deleted did not exist
-    boolean addValuesBefore(Rebuild before) throws IOException, InterruptedException;
+    boolean addValuesBefore(BackupKeys before) throws IOException, InterruptedException;
 
     /// Returns the number of entries in memory, of which each takes about 100 bytes.
     int size();

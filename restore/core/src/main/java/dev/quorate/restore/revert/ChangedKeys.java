@@ -7,10 +7,11 @@ import dev.quorate.Subcommand;
 import dev.quorate.backup.inspect.ChangeSelection;
 import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.inspect.KeyScope;
-import dev.quorate.backup.snapshot.rebuild.Rebuild;
+import dev.quorate.backup.snapshot.mvcc.KeyFilter;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.restore.keys.BackupKey;
+import dev.quorate.restore.keys.BackupKeys;
 import dev.quorate.restore.keys.KeyPlan;
 import dev.quorate.restore.keys.KeySpool;
 import dev.quorate.restore.keys.WantedKey;
@@ -201,22 +202,19 @@ public final class ChangedKeys implements ChangeCollector {
     }
 
     @Override
-    public boolean addValuesBefore(Rebuild before) throws IOException, InterruptedException {
-        before.forEachEntry(
-                0,
-                entry -> {
-                    byte[] name = entry.key();
-                    if (entry.bumpMark() || !selection.contains(name)) {
-                        return;
-                    }
-                    Key key = keys.get(hash(name));
-                    if (key != null && key.needsSnapshot) {
-                        key.wanted =
-                                entry.tombstone()
-                                        ? BEFORE_WINDOW
-                                        : store(name, entry.value(), entry.lease());
-                    }
-                });
+    public KeyFilter neededBefore() {
+        return name -> {
+            Key key = selection.contains(name) ? keys.get(hash(name)) : null;
+            return key != null && key.needsSnapshot;
+        };
+    }
+
+    @Override
+    public boolean addValuesBefore(BackupKeys before) throws IOException, InterruptedException {
+        before.forEach(stored -> {
+            Key key = Objects.requireNonNull(keys.get(hash(stored.key())));
+            key.wanted = store(stored.key(), stored.value(), stored.lease());
+        });
         return keys.keySet().stream()
                 .noneMatch(key -> key.needsSnapshot && key.wanted == BEFORE_WINDOW);
     }

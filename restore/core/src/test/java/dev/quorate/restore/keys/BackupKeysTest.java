@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.snapshot.SnapshotBuilder;
 import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.snapshot.mvcc.KeyFilter;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.backup.snapshot.rebuild.Rebuild;
 
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,26 +24,32 @@ import java.util.Random;
 
 class BackupKeysTest {
     @ParameterizedTest
-    @CsvSource({"10, true", "50000, false"})
-    void loadsOnlyASmallScopeAndVisitsTheSameKeys(
-            int valueBytes, boolean loaded, @TempDir Path root) throws Exception {
+    @ValueSource(ints = {10, 50_000})
+    void selectsTheSameKeysAsFilteringAllOfThem(int valueBytes, @TempDir Path root)
+            throws Exception {
         var source = new SmallEtcd(new Random(1));
         for (int i = 0; i < 200; i++) {
             source.write(Instant.EPOCH, i + "x".repeat(valueBytes));
         }
         try (var base = SnapshotFile.open(Files.write(root.resolve("db"), source.snapshot()))) {
             var keyspace = Rebuild.from(base).upTo(source.revision() - 20);
-            var some = list(new BackupKeys(keyspace, KeyScope.all())).getFirst().key();
-            var scope = new KeyScope.Prefix(Arrays.copyOf(some, 1));
+            var all = list(BackupKeys.select(keyspace, KeyFilter.ALL));
+            var scope = new KeyScope.Prefix(Arrays.copyOf(all.getFirst().key(), 1));
 
-            var keys = BackupKeys.load(keyspace, scope);
+            var keys = BackupKeys.select(keyspace, scope);
 
-            assertThat(keys.loaded().isPresent()).isEqualTo(loaded);
-            assertThat(list(keys))
-                    .hasSizeGreaterThan(1)
-                    .usingRecursiveComparison()
-                    .withEqualsForType(Arrays::equals, byte[].class)
-                    .isEqualTo(list(new BackupKeys(keyspace, scope)));
+            var byPosition = new ArrayList<BackupKey>();
+            keys.forEachPosition((_, position) -> byPosition.add(position.read()));
+            assertThat(List.of(list(keys), byPosition))
+                    .allSatisfy(found ->
+                            assertThat(found)
+                                    .hasSizeGreaterThan(1)
+                                    .usingRecursiveComparison()
+                                    .withEqualsForType(Arrays::equals, byte[].class)
+                                    .isEqualTo(
+                                            all.stream()
+                                                    .filter(key -> scope.contains(key.key()))
+                                                    .toList()));
         }
     }
 
@@ -58,9 +66,8 @@ class BackupKeysTest {
             var scope = new KeyScope.Prefix(SnapshotBuilder.utf8(prefix));
             var keyspace = Rebuild.from(base);
 
-            assertThat(List.of(new BackupKeys(keyspace, scope), BackupKeys.load(keyspace, scope)))
-                    .allSatisfy(keys ->
-                            assertThat(keys.onlyChangedAfter(4).scopeIsEmpty()).isEqualTo(empty));
+            assertThat(BackupKeys.select(keyspace, scope).onlyChangedAfter(4).selectionIsEmpty())
+                    .isEqualTo(empty);
         }
     }
 

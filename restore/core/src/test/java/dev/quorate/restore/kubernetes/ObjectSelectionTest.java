@@ -142,7 +142,7 @@ class ObjectSelectionTest {
     private ObjectSelection.Contents read(ObjectSelection selection) throws Exception {
         try (var file = SnapshotFile.open(backup.build().write(directory))) {
             return selection.read(
-                    new BackupKeys(Rebuild.from(file), KeyScope.all()), ObjectDecoder.DEFAULT);
+                    BackupKeys.select(Rebuild.from(file), KeyScope.all()), ObjectDecoder.DEFAULT);
         }
     }
 

@@ -38,7 +38,6 @@ class KeyVerifierTest {
     private final List<Entry> served = new ArrayList<>();
     private final List<Integer> ranges = new CopyOnWriteArrayList<>();
     private SnapshotFile base;
-    private BackupKeys kept;
 
     /// @param ranges receives the number of keys in each range that is read
     private record Living(List<Entry> keys, List<Integer> ranges) implements KeyVerifier.Served {
@@ -76,16 +75,16 @@ class KeyVerifierTest {
             source.write(Instant.EPOCH, "value " + i + "x".repeat(800_000));
         }
         base = SnapshotFile.open(Files.write(root.resolve("db"), source.snapshot()));
-        kept = new BackupKeys(Rebuild.from(base), KeyScope.all());
-        kept.forEach(key ->
-                served.addFirst(
-                        new Entry(
-                                key.key(),
-                                key.value(),
-                                key.createRevision(),
-                                key.modRevision(),
-                                key.version(),
-                                key.lease())));
+        BackupKeys.select(Rebuild.from(base), KeyScope.all())
+                .forEach(key ->
+                        served.addFirst(
+                                new Entry(
+                                        key.key(),
+                                        key.value(),
+                                        key.createRevision(),
+                                        key.modRevision(),
+                                        key.version(),
+                                        key.lease())));
     }
 
     @AfterEach
@@ -94,7 +93,7 @@ class KeyVerifierTest {
     }
 
     private KeyVerifier.Comparison compare() throws Exception {
-        return new KeyVerifier(kept.keyspace(), new Living(served, ranges), REVISION).compare();
+        return new KeyVerifier(Rebuild.from(base), new Living(served, ranges), REVISION).compare();
     }
 
     private static byte[] bytes(String text) {

@@ -10,12 +10,13 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// The changes to Kubernetes objects between two points, or in the history of one object.
+/// What follows the changes to Kubernetes objects between two points, or in the history of one
+/// object.
 ///
 /// @param controllerChanges the number of changes that are left out as the work of controllers
 /// @param warnings the values that are unreadable or have unknown fields, and the gaps in the
 ///   history
-public record ChangeReport<T>(List<T> items, long controllerChanges, List<String> warnings) {
+public record ChangeReport(long controllerChanges, List<String> warnings) {
     /// An object that differs between two points.
     ///
     /// @param op `create`, `update` or `delete`

@@ -1,13 +1,13 @@
 package dev.quorate.app.kube;
 
-import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.restore.kubernetes.ObjectRules;
 import dev.quorate.restore.kubernetes.fields.ChangeAuthor;
 import dev.quorate.restore.kubernetes.fields.FieldDifference;
 import dev.quorate.restore.kubernetes.fields.FieldOwners;
 import dev.quorate.restore.kubernetes.fields.FieldPath;
 import dev.quorate.restore.kubernetes.fields.ObjectDiff;
-import dev.quorate.restore.kubernetes.revert.ObjectChange;
+
+import org.jspecify.annotations.Nullable;
 
 import tools.jackson.databind.node.ObjectNode;
 
@@ -25,25 +25,27 @@ final class ObjectComparison {
                     FieldPath.of("metadata", "finalizers"),
                     FieldPath.of("metadata", "ownerReferences"));
 
-    private final ResourceKey key;
     private final boolean allFields;
     private final ObjectDiff diff = new ObjectDiff();
+    private @Nullable Compared last;
+
+    private record Compared(ObjectNode before, ObjectNode after, List<FieldDifference> content) {}
 
     /// The fields that one write has changed.
     record Write(List<FieldDifference> fields, ChangeAuthor author) {}
 
-    ObjectComparison(ResourceKey key, boolean allFields) {
-        this.key = key;
+    ObjectComparison(boolean allFields) {
         this.allFields = allFields;
     }
 
     /// Compares a version with the one just before it.
     Write write(ObjectNode before, ObjectNode after) {
-        ObjectChange change = ObjectChange.update(key, before, after, diff);
+        List<FieldDifference> content = content(before, after);
         // The start of a deletion sets no content, and would pass for a controller's work.
         boolean deletion = ObjectRules.isTerminating(after) && !ObjectRules.isTerminating(before);
         return new Write(
-                fields(change, before, after), deletion ? ChangeAuthor.UNKNOWN : change.author());
+                fields(content, before, after),
+                deletion ? ChangeAuthor.UNKNOWN : ChangeAuthor.ofUpdate(before, after, content));
     }
 
     /// Compares two versions that may have others between them. The write has an author only if all
@@ -60,14 +62,23 @@ final class ObjectComparison {
     }
 
     List<FieldDifference> fields(ObjectNode before, ObjectNode after) {
-        return fields(ObjectChange.update(key, before, after, diff), before, after);
+        return fields(content(before, after), before, after);
     }
 
-    private List<FieldDifference> fields(ObjectChange change, ObjectNode before, ObjectNode after) {
+    /// A caller that has asked for the fields often asks for the author of the same write next.
+    private List<FieldDifference> content(ObjectNode before, ObjectNode after) {
+        if (last == null || last.before() != before || last.after() != after) {
+            last = new Compared(before, after, diff.inContent(before, after));
+        }
+        return last.content();
+    }
+
+    private List<FieldDifference> fields(
+            List<FieldDifference> content, ObjectNode before, ObjectNode after) {
         if (allFields) {
             return diff.between(before, after);
         }
-        var fields = new ArrayList<>(change.differences());
+        var fields = new ArrayList<>(content);
         // These are no content, but nothing else shows a replacement or a pending deletion.
         for (FieldPath path : List.of(UID, DELETION)) {
             if (!path.in(before).stringValueOpt().equals(path.in(after).stringValueOpt())) {
@@ -82,7 +93,7 @@ final class ObjectComparison {
     static ChangeAuthor owner(FieldDifference field, FieldOwners later) {
         // With the same owners on both sides, no change of other fields' owners is taken as
         // evidence.
-        return ChangeAuthor.ofUpdate(later, later, List.of(field));
+        return ChangeAuthor.ofUpdate(() -> later, later, List.of(field));
     }
 
     /// Tells the work of controllers from a change that was taken back, which also leaves the

@@ -5,7 +5,7 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.KeyHistoryService;
 import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.app.kube.ChangeReport.Version;
-import dev.quorate.app.restore.KeyRestoreService;
+import dev.quorate.app.restore.KeyPoint;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.HistoryVisitor;
@@ -16,6 +16,7 @@ import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.inspect.Timeline.LineageHistory;
 import dev.quorate.backup.inspect.TimelinePart;
 import dev.quorate.restore.keys.BackupKey;
+import dev.quorate.restore.keys.StagedKeys;
 import dev.quorate.restore.plan.RestoreTarget;
 
 import java.io.IOException;
@@ -29,41 +30,44 @@ public final class ObjectHistoryService {
     private final ObjectQuery query;
     private final TrustedHistory history;
     private final KeyHistoryService keys;
-    private final KeyRestoreService points;
 
-    public ObjectHistoryService(
-            ObjectQuery query,
-            TrustedHistory history,
-            KeyHistoryService keys,
-            KeyRestoreService points) {
+    public ObjectHistoryService(ObjectQuery query, TrustedHistory history, KeyHistoryService keys) {
         this.query = query;
         this.history = history;
         this.keys = keys;
-        this.points = points;
     }
 
     /// Lists the writes that the backups contain.
-    public ChangeReport<Version> history(HistoryQuery window, ProgressListener progress)
+    public ChangeReport history(
+            HistoryQuery window, ReportItems<Version> items, ProgressListener progress)
             throws IOException, InterruptedException {
-        var writes = new ObjectWrites(query);
-        try (var _ = history.repository().reader().reuse().open()) {
-            keys.reportEnd(window, keys.read(window.withValues(), writes, progress), progress);
-            return writes.report(update -> versionBefore(update, progress));
+        try (var _ = history.reuseDownloads();
+                var writes = new ObjectWrites(query, history.scratch())) {
+            keys.reportEnd(window, keys.read(ofObject(window), writes, progress), progress);
+            return writes.report(update -> versionBefore(update, progress), items);
         }
+    }
+
+    private HistoryQuery ofObject(HistoryQuery window) {
+        return window.selecting(query.keys()).withValues();
     }
 
     /// Reads the point before an update, because the earlier write may be older than the archive.
     private Optional<BackupKey> versionBefore(KeyEvent update, ProgressListener progress)
             throws IOException, InterruptedException {
-        var point =
+        var target =
                 new RestoreTarget.Revision(update.revision() - 1, Optional.of(update.lineage()));
-        try (var _ = progress.task("Reading the version before revision " + update.revision());
-                var selection =
-                        points.select(
-                                point, new KeyScope.Key(update.key()), ProgressListener.NONE)) {
-            var found = new ArrayList<BackupKey>();
-            selection.forEach(found::add);
-            return found.stream().findFirst();
+        var key = new KeyScope.Key(update.key());
+        try (var _ = progress.task("Reading the version before revision " + update.revision())) {
+            var point = KeyPoint.resolve(history, target, query.decoder(), ProgressListener.NONE);
+            // The snapshot has it unless the window has left out a write, and saves reading the
+            // segments a second time.
+            Optional<BackupKey> inSnapshot =
+                    onlyKey(point.fetchSnapshot(key, ProgressListener.NONE));
+            if (inSnapshot.filter(found -> found.precedes(BackupKey.of(update))).isPresent()) {
+                return inSnapshot;
+            }
+            return onlyKey(point.fetch(key, ProgressListener.NONE));
         } catch (OperatorException unreachable) {
             // The history can be older than the first restorable point.
             var last = new LastVersion();
@@ -77,8 +81,18 @@ public final class ObjectHistoryService {
         }
     }
 
+    private static Optional<BackupKey> onlyKey(StagedKeys staged)
+            throws IOException, InterruptedException {
+        try (staged) {
+            var found = new ArrayList<BackupKey>();
+            staged.keys().forEach(found::add);
+            return found.stream().findFirst();
+        }
+    }
+
     /// Lists the writes that a snapshot file contains. The file is the only backup of the history.
-    public ChangeReport<Version> historyOfFile(HistoryQuery window, ProgressListener progress)
+    public ChangeReport historyOfFile(
+            HistoryQuery window, ReportItems<Version> items, ProgressListener progress)
             throws IOException, InterruptedException {
         var file = history.all().backups().backups().getFirst().manifest();
         if (file.compactRevision() > 0) {
@@ -101,7 +115,9 @@ public final class ObjectHistoryService {
                                         Optional.empty(),
                                         List.of(all),
                                         List.of())));
-        try (var transfer = progress.transfer()) {
+        try (var transfer = progress.transfer();
+                var _ = history.reuseDownloads();
+                var writes = new ObjectWrites(query, history.scratch())) {
             var inFile =
                     new KeyHistory(
                             history.repository(),
@@ -110,13 +126,14 @@ public final class ObjectHistoryService {
                             timeline,
                             history.scratch(),
                             transfer);
-            var writes = new ObjectWrites(query);
-            inFile.read(window.withValues(), writes);
-            return writes.report(update -> {
-                var last = new LastVersion();
-                inFile.read(LastVersion.before(update), last);
-                return last.found;
-            });
+            inFile.read(ofObject(window), writes);
+            return writes.report(
+                    update -> {
+                        var last = new LastVersion();
+                        inFile.read(LastVersion.before(update), last);
+                        return last.found;
+                    },
+                    items);
         }
     }
 
@@ -138,7 +155,7 @@ public final class ObjectHistoryService {
             found =
                     event.kind() == KeyEvent.Kind.DELETED
                             ? Optional.empty()
-                            : Optional.of(ObjectWrites.stored(event));
+                            : Optional.of(BackupKey.of(event));
         }
 
         /// A version from before a gap would show changes from outside the window.

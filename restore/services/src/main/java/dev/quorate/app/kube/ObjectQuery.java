@@ -8,17 +8,19 @@ import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectFilter;
 import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
-import dev.quorate.restore.keys.BackupKey;
+import dev.quorate.backup.snapshot.mvcc.KeyFilter;
 import dev.quorate.restore.keys.BackupKeys;
+import dev.quorate.restore.keys.KeyPosition;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.BiConsumer;
-import java.util.function.Predicate;
 
 /// Says which Kubernetes objects a command reads from backups, and how they are decoded and shown.
 ///
@@ -39,18 +41,39 @@ public record ObjectQuery(
     }
 
     SelectionCheck newCheck() {
-        return new SelectionCheck(filter, sourceOptions);
+        return new SelectionCheck(filter, decoder, sourceOptions);
     }
 
-    void forEach(
-            BackupKeys keys,
-            Predicate<ResourceKey> selected,
-            BiConsumer<ResourceKey, BackupKey> visitor)
-            throws IOException, InterruptedException {
-        keys.forEach(stored ->
-                decoder.key(stored.key())
-                        .filter(selected)
-                        .ifPresent(key -> visitor.accept(key, stored)));
+    /// Returns the etcd keys of the selected objects.
+    public KeyFilter keys() {
+        // Most keys are ruled out by a comparison, which costs far less than parsing them.
+        byte[] ending = filter.name().getBytes(StandardCharsets.UTF_8);
+        return key -> endsWith(key, ending) && decoder.key(key).filter(filter::matches).isPresent();
+    }
+
+    private static boolean endsWith(byte[] key, byte[] ending) {
+        int start = key.length - ending.length;
+        return start >= 0 && Arrays.equals(key, start, key.length, ending, 0, ending.length);
+    }
+
+    interface Visitor {
+        void visit(ResourceKey key, KeyPosition position) throws IOException;
+    }
+
+    /// @param keys selected with [#keys]
+    void forEach(BackupKeys keys, Visitor visitor) throws IOException, InterruptedException {
+        // Callers hold the keys of all objects, in which these parts repeat.
+        var shared = new HashMap<String, String>();
+        keys.forEachPosition((etcdKey, position) -> {
+            ResourceKey key = decoder.key(etcdKey).orElseThrow();
+            visitor.visit(
+                    new ResourceKey(
+                            shared.computeIfAbsent(key.group(), same -> same),
+                            shared.computeIfAbsent(key.resource(), same -> same),
+                            shared.computeIfAbsent(key.namespace(), same -> same),
+                            key.name()),
+                    position);
+        });
     }
 
     /// Decodes a value whose fields are shown, and adds a warning if some cannot be.

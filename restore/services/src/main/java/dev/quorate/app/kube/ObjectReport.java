@@ -7,10 +7,10 @@ import dev.quorate.backup.kubernetes.ResourceKey;
 import java.util.List;
 import java.util.Optional;
 
-/// The result of reading Kubernetes objects from backups.
+/// What follows the Kubernetes objects that were read from backups.
 ///
 /// @param warnings the values that are unreadable or have unknown fields
-public record ObjectReport<T>(List<T> items, List<String> warnings) {
+public record ObjectReport(List<String> warnings) {
     /// An object in a list.
     ///
     /// @param kind empty if the value is unreadable

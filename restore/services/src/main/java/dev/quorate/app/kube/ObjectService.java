@@ -9,6 +9,7 @@ import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
 import dev.quorate.restore.keys.BackupKey;
 import dev.quorate.restore.keys.BackupKeys;
+import dev.quorate.restore.keys.KeyPosition;
 
 import tools.jackson.databind.node.ObjectNode;
 
@@ -20,42 +21,47 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.BiConsumer;
+import java.util.Set;
 
 /// Reads the Kubernetes objects at one point, without an API server. An unreadable value becomes a
 /// warning and does not affect other objects.
 public final class ObjectService {
+    private static final Set<String> LISTED_FIELDS =
+            Set.of("labels", "creationTimestamp", "deletionTimestamp");
+
     private final ObjectQuery query;
+
+    private record Found(ResourceKey key, KeyPosition position) {}
 
     public ObjectService(ObjectQuery query) {
         this.query = query;
     }
 
     /// Lists the objects. One that is unreadable is included, because its labels are unknown.
-    public ObjectReport<Listed> list(BackupKeys keys, LabelSelector labels)
+    ///
+    /// @param keys selected with [ObjectQuery#keys]
+    public ObjectReport list(BackupKeys keys, LabelSelector labels, ReportItems<Listed> items)
             throws IOException, InterruptedException {
-        var items = new ArrayList<Listed>();
         var warnings = new LinkedHashSet<String>();
-        forEachExisting(
-                keys,
-                (key, stored) -> {
-                    try {
-                        var object = query.decoder().decode(stored.key(), stored.value());
-                        ObjectGuard.call(() -> listed(key, stored, object, labels))
-                                .ifPresent(items::add);
-                    } catch (UnreadableValueException unreadable) {
-                        warnings.add(unreadable.warning(key));
-                        items.add(
-                                new Listed(
-                                        key,
-                                        Optional.empty(),
-                                        stored.modRevision(),
-                                        Optional.empty(),
-                                        false));
-                    }
-                });
-        items.sort(Comparator.comparing(Listed::key, ObjectQuery.ORDER));
-        return new ObjectReport<>(items, List.copyOf(warnings));
+        for (Found found : findExisting(keys)) {
+            ResourceKey key = found.key();
+            BackupKey stored = found.position().read();
+            try {
+                var object =
+                        query.decoder().decodeMetadata(stored.key(), stored.value(), LISTED_FIELDS);
+                ObjectGuard.call(() -> listed(key, stored, object, labels)).ifPresent(items::add);
+            } catch (UnreadableValueException unreadable) {
+                warnings.add(unreadable.warning(key));
+                items.add(
+                        new Listed(
+                                key,
+                                Optional.empty(),
+                                stored.modRevision(),
+                                Optional.empty(),
+                                false));
+            }
+        }
+        return new ObjectReport(List.copyOf(warnings));
     }
 
     private static Optional<Listed> listed(
@@ -73,14 +79,15 @@ public final class ObjectService {
                         metadata.hasNonNull("deletionTimestamp")));
     }
 
-    /// Returns the manifest of the one matching object, or no item if the object is unreadable.
-    public ObjectReport<ObjectNode> get(BackupKeys keys, ProgressListener progress)
+    /// Reports the manifest of the one matching object, or no item if the object is unreadable.
+    public ObjectReport get(
+            BackupKeys keys, ReportItems<ObjectNode> items, ProgressListener progress)
             throws IOException, InterruptedException {
-        var found = new HashMap<ResourceKey, BackupKey>();
-        forEachExisting(keys, found::put);
+        var found = new HashMap<ResourceKey, KeyPosition>();
+        findExisting(keys).forEach(object -> found.put(object.key(), object.position()));
 
         ResourceKey key = query.single(found.keySet());
-        BackupKey stored = Objects.requireNonNull(found.get(key));
+        BackupKey stored = Objects.requireNonNull(found.get(key)).read();
         var warnings = new LinkedHashSet<String>();
         ObjectNode manifest;
         try {
@@ -90,7 +97,7 @@ public final class ObjectService {
                             () -> query.presenter().manifest(object, stored.modRevision()));
         } catch (UnreadableValueException unreadable) {
             warnings.add(unreadable.warning(key));
-            return new ObjectReport<>(List.of(), List.copyOf(warnings));
+            return new ObjectReport(List.copyOf(warnings));
         }
         if (query.presenter().masks(manifest)) {
             progress.note(
@@ -102,14 +109,22 @@ public final class ObjectService {
                     "The object has ownerReferences. If its owners no longer exist, Kubernetes"
                             + " deletes it after it is applied.");
         }
-        return new ObjectReport<>(List.of(manifest), List.copyOf(warnings));
+        items.add(manifest);
+        return new ObjectReport(List.copyOf(warnings));
     }
 
-    /// Visits the selected objects of one point, and throws if the selection does not exist there.
-    private void forEachExisting(BackupKeys keys, BiConsumer<ResourceKey, BackupKey> visitor)
-            throws IOException, InterruptedException {
+    /// Returns the selected objects in order, and throws if the selection does not exist.
+    private List<Found> findExisting(BackupKeys keys) throws IOException, InterruptedException {
         SelectionCheck check = query.newCheck();
-        query.forEach(keys, check::selects, visitor);
-        check.requireExists("at this point");
+        var found = new ArrayList<Found>();
+        query.forEach(
+                keys,
+                (key, position) -> {
+                    check.add(key);
+                    found.add(new Found(key, position));
+                });
+        check.requireExists("at this point", List.of(keys));
+        found.sort(Comparator.comparing(Found::key, ObjectQuery.ORDER));
+        return found;
     }
 }

@@ -10,13 +10,17 @@ import dev.quorate.backup.kubernetes.DecodedObject;
 import dev.quorate.backup.kubernetes.ObjectGuard;
 import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.restore.keys.BackupKey;
+import dev.quorate.restore.keys.KeyEventFile;
 import dev.quorate.restore.kubernetes.fields.ChangeAuthor;
 import dev.quorate.restore.kubernetes.revert.ObjectChange;
 
 import org.jspecify.annotations.Nullable;
 
+import java.io.Closeable;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -24,13 +28,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.stream.LongStream;
 
-/// Collects the writes of the objects that a name matches, each compared with the version before
-/// it. The updates of controllers are only counted.
-final class ObjectWrites implements HistoryVisitor {
+/// Collects the writes of the objects that a name matches in a scratch file, and then compares each
+/// with the version before it. The updates of controllers are only counted.
+final class ObjectWrites implements HistoryVisitor, Closeable {
     private final ObjectQuery query;
+    private final KeyEventFile file;
     private final Map<ResourceKey, Log> logs = new HashMap<>();
     private final Set<String> warnings = new LinkedHashSet<>();
 
@@ -41,31 +45,20 @@ final class ObjectWrites implements HistoryVisitor {
         Optional<BackupKey> before(KeyEvent update) throws IOException, InterruptedException;
     }
 
-    ObjectWrites(ObjectQuery query) {
+    ObjectWrites(ObjectQuery query, ScratchDirectory scratch) throws IOException {
         this.query = query;
-    }
-
-    static BackupKey stored(KeyEvent put) {
-        return new BackupKey(
-                put.key(),
-                put.value(),
-                put.createRevision(),
-                put.revision(),
-                put.version(),
-                put.lease());
+        this.file = new KeyEventFile(scratch);
     }
 
     @Override
     public void startLineage(LineageHistory lineage) {
-        logs.values().forEach(log -> log.previous = null);
+        logs.values().forEach(log -> log.endsWithPut = false);
     }
 
+    /// @param event of one of the [ObjectQuery#keys]
     @Override
-    public void change(KeyEvent event) {
-        query.decoder()
-                .key(event.key())
-                .filter(query.filter()::matches)
-                .ifPresent(key -> logs.computeIfAbsent(key, Log::new).add(event));
+    public void change(KeyEvent event) throws IOException {
+        logs.computeIfAbsent(query.decoder().key(event.key()).orElseThrow(), Log::new).add(event);
     }
 
     @Override
@@ -75,98 +68,119 @@ final class ObjectWrites implements HistoryVisitor {
                         .formatted(gap.first(), gap.last(), String.join("; ", gap.reasons())));
     }
 
-    /// Returns the writes of the one matching object. An object can exist without any write in the
+    /// Reports the writes of the one matching object. An object can exist without any write in the
     /// range, so no match is not an error.
-    ChangeReport<Version> report(EarlierVersions earlier) throws IOException, InterruptedException {
+    ChangeReport report(EarlierVersions earlier, ReportItems<Version> items)
+            throws IOException, InterruptedException {
         if (logs.isEmpty()) {
-            return new ChangeReport<>(List.of(), 0, List.copyOf(warnings));
+            return new ChangeReport(0, List.copyOf(warnings));
         }
         Log log = Objects.requireNonNull(logs.get(query.single(logs.keySet())));
-        for (Map.Entry<Long, KeyEvent> first : log.uncompared.entrySet()) {
-            log.addPut(
-                    first.getKey(),
-                    first.getValue(),
-                    earlier.before(first.getValue()).orElse(null));
-        }
-        return new ChangeReport<>(
-                List.copyOf(log.versions.values()), log.controllerChanges, List.copyOf(warnings));
+        log.report(earlier, items);
+        return new ChangeReport(log.controllerChanges, List.copyOf(warnings));
     }
 
-    /// The writes of one object, by their position in its history.
+    @Override
+    public void close() throws IOException {
+        file.close();
+    }
+
+    /// The writes of one object, by their positions in the file.
     private final class Log {
         private final ResourceKey key;
         private final ObjectComparison comparison;
-        private final SortedMap<Long, Version> versions = new TreeMap<>();
+        private final LongStream.Builder positions = LongStream.builder();
 
-        /// The updates whose earlier version was not among the writes.
-        private final SortedMap<Long, KeyEvent> uncompared = new TreeMap<>();
+        /// The updates whose earlier version is not among the writes.
+        private final List<Long> uncompared = new ArrayList<>();
 
-        private @Nullable BackupKey previous;
-        private long writes;
+        private boolean endsWithPut;
         private long controllerChanges;
+
+        /// Each version is compared with two others, and decoded once.
+        private @Nullable Decoded lastDecoded;
+
+        private record Decoded(BackupKey stored, DecodedObject object) {}
 
         Log(ResourceKey key) {
             this.key = key;
-            this.comparison = new ObjectComparison(key, query.presenter().allFields());
+            this.comparison = new ObjectComparison(query.presenter().allFields());
         }
 
-        void add(KeyEvent event) {
-            long position = writes++;
-            if (event.kind() == KeyEvent.Kind.DELETED) {
-                versions.put(position, version(event, ChangeAuthor.UNKNOWN, null));
-                previous = null;
-                return;
+        void add(KeyEvent event) throws IOException {
+            long position = file.add(event);
+            positions.add(position);
+            if (event.kind() == KeyEvent.Kind.CHANGED && !endsWithPut) {
+                uncompared.add(position);
             }
-            if (event.kind() == KeyEvent.Kind.CHANGED && previous == null) {
-                uncompared.put(position, event);
-            } else {
-                addPut(position, event, previous);
-            }
-            previous = stored(event);
+            endsWithPut = event.kind() != KeyEvent.Kind.DELETED;
         }
 
-        void addPut(long position, KeyEvent event, @Nullable BackupKey earlier) {
+        void report(EarlierVersions earlier, ReportItems<Version> items)
+                throws IOException, InterruptedException {
+            // These come from the store, which must not fail in the middle of the output.
+            var found = new HashMap<Long, Optional<BackupKey>>();
+            for (long position : uncompared) {
+                found.put(position, earlier.before(file.read(position)));
+            }
+
+            Optional<BackupKey> previous = Optional.empty();
+            for (long position : positions.build().toArray()) {
+                KeyEvent event = file.read(position);
+                if (event.kind() == KeyEvent.Kind.DELETED) {
+                    items.add(version(event, ChangeAuthor.UNKNOWN, null));
+                    continue;
+                }
+                BackupKey put = BackupKey.of(event);
+                describePut(event, put, found.getOrDefault(position, previous))
+                        .ifPresent(items::add);
+                previous = Optional.of(put);
+            }
+        }
+
+        private Optional<Version> describePut(
+                KeyEvent event, BackupKey put, Optional<BackupKey> earlier) {
             try {
-                DecodedObject after = query.decode(key, event.key(), event.value(), warnings);
+                Decoded known = lastDecoded;
+                Decoded after = decode(put);
+                lastDecoded = after;
                 if (event.kind() == KeyEvent.Kind.CREATED) {
                     ChangeAuthor creator =
-                            ObjectGuard.call(
-                                    () -> ObjectChange.creation(key, after.json()).author());
-                    versions.put(position, version(event, creator, null));
-                } else if (earlier == null) {
-                    versions.put(position, version(event, ChangeAuthor.UNKNOWN, null));
-                } else {
-                    addUpdate(position, event, earlier, after);
+                            ObjectGuard.call(() ->
+                                    ObjectChange.creation(key, after.object().json()).author());
+                    return Optional.of(version(event, creator, null));
                 }
+                if (earlier.isEmpty()) {
+                    return Optional.of(version(event, ChangeAuthor.UNKNOWN, null));
+                }
+                boolean decoded = known != null && known.stored().equals(earlier.get());
+                return describeUpdate(event, decoded ? known : decode(earlier.get()), after);
             } catch (UnreadableValueException unreadable) {
                 warnings.add(unreadable.warning(key));
-                versions.put(position, version(event, ChangeAuthor.UNKNOWN, null));
+                return Optional.of(version(event, ChangeAuthor.UNKNOWN, null));
             }
         }
 
-        private void addUpdate(
-                long position, KeyEvent event, BackupKey earlier, DecodedObject after)
+        private Decoded decode(BackupKey stored) throws UnreadableValueException {
+            return new Decoded(stored, query.decode(key, stored.key(), stored.value(), warnings));
+        }
+
+        private Optional<Version> describeUpdate(KeyEvent event, Decoded before, Decoded after)
                 throws UnreadableValueException {
-            DecodedObject before = query.decode(key, earlier.key(), earlier.value(), warnings);
-            // etcd counts the puts of a key, so its version tells whether a gap hides any.
-            boolean adjacent =
-                    earlier.createRevision() == event.createRevision()
-                            && earlier.version() + 1 == event.version();
+            boolean adjacent = before.stored().precedes(after.stored());
             ObjectComparison.Write write =
                     ObjectGuard.call(() ->
                             adjacent
-                                    ? comparison.write(before.json(), after.json())
-                                    : comparison.acrossGap(before.json(), after.json()));
+                                    ? comparison.write(
+                                            before.object().json(), after.object().json())
+                                    : comparison.acrossGap(
+                                            before.object().json(), after.object().json()));
             if (write.author().controller() && !query.presenter().allFields()) {
                 controllerChanges++;
-            } else {
-                versions.put(
-                        position,
-                        version(
-                                event,
-                                write.author(),
-                                query.presenter().shown(key, write.fields())));
+                return Optional.empty();
             }
+            return Optional.of(
+                    version(event, write.author(), query.presenter().shown(key, write.fields())));
         }
     }
 

@@ -5,10 +5,13 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
+import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectFilter;
 import dev.quorate.backup.kubernetes.ObjectFilter.Kind;
 import dev.quorate.backup.kubernetes.ResourceKey;
+import dev.quorate.restore.keys.BackupKeys;
 
+import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -17,6 +20,7 @@ import java.util.Set;
 /// empty result would read as "nothing has changed", even after a typing error.
 final class SelectionCheck {
     private final ObjectFilter filter;
+    private final ObjectDecoder decoder;
     private final List<String> sourceOptions;
     private final Set<Kind> kinds = new HashSet<>();
     private final Set<Kind> namespacedKinds = new HashSet<>();
@@ -25,13 +29,14 @@ final class SelectionCheck {
     private boolean anyMatch;
 
     /// @param sourceOptions the options that select the backups, for suggested commands
-    SelectionCheck(ObjectFilter filter, List<String> sourceOptions) {
+    SelectionCheck(ObjectFilter filter, ObjectDecoder decoder, List<String> sourceOptions) {
         this.filter = filter;
+        this.decoder = decoder;
         this.sourceOptions = sourceOptions;
     }
 
-    /// Records that the data has an object, and returns whether the filter selects it.
-    boolean selects(ResourceKey key) {
+    /// Records that the data has an object.
+    void add(ResourceKey key) {
         anyObject = true;
         namespaceExists |=
                 key.namespace().equals(filter.namespace())
@@ -44,16 +49,22 @@ final class SelectionCheck {
                 }
             }
         }
-        boolean matches = filter.matches(key);
-        anyMatch |= matches;
-        return matches;
+        anyMatch |= filter.matches(key);
     }
 
     /// Throws unless every part of the filter exists. A kind that exists only in other namespaces
     /// is a valid, empty selection.
     ///
     /// @param where names the data that was read, such as `at this point`
-    void requireExists(String where) {
+    /// @param points those whose selected objects have been added
+    void requireExists(String where, List<BackupKeys> points)
+            throws IOException, InterruptedException {
+        if (anyMatch && kinds.containsAll(filter.kinds())) {
+            return;
+        }
+        for (BackupKeys point : points) {
+            point.forEachName(name -> decoder.key(name).ifPresent(this::add));
+        }
         if (!anyObject) {
             throw notFound(
                     "no Kubernetes object exists " + where,

@@ -1,10 +1,10 @@
 package dev.quorate.app.kube;
 
-import dev.quorate.backup.inspect.KeyEvent;
-import dev.quorate.backup.kubernetes.ObjectDecoder;
+import dev.quorate.backup.kubernetes.DecodedObject;
 import dev.quorate.backup.kubernetes.ObjectGuard;
 import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
+import dev.quorate.restore.keys.BackupKey;
 import dev.quorate.restore.kubernetes.fields.ChangeAuthor;
 import dev.quorate.restore.kubernetes.fields.FieldDifference;
 import dev.quorate.restore.kubernetes.fields.FieldPath;
@@ -25,9 +25,7 @@ import java.util.Set;
 /// Follows the revisions of one object between two points, and finds who changed which field.
 final class WriterTrace {
     private final ResourceKey key;
-    private final ObjectDecoder decoder;
     private final ObjectComparison comparison;
-    private final long lastRevision;
     private final Set<ChangeAuthor> authors = new LinkedHashSet<>();
 
     /// In the order of the last change of each field.
@@ -35,11 +33,8 @@ final class WriterTrace {
 
     private final Set<Place> changedByClients = new HashSet<>();
 
-    /// The last stored value, also across a deletion. It is encoded, which takes less heap.
-    private byte @Nullable [] previous;
-
-    private boolean unreadable;
-    private boolean complete;
+    /// The last version, also across a deletion.
+    private @Nullable DecodedObject previous;
 
     /// @param order whether this is the order of a list's items, which says nothing about them
     private record Place(List<FieldPath.Step> steps, boolean order) {
@@ -56,44 +51,26 @@ final class WriterTrace {
         }
     }
 
-    /// @param first the value at the earlier point, or null if the object did not exist
-    /// @param lastRevision that of the value at the later point
-    WriterTrace(
-            ResourceKey key,
-            ObjectDecoder decoder,
-            ObjectComparison comparison,
-            byte @Nullable [] first,
-            long lastRevision) {
+    /// @param first the version at the earlier point, or null if the object did not exist
+    WriterTrace(ResourceKey key, ObjectComparison comparison, @Nullable DecodedObject first) {
         this.key = key;
-        this.decoder = decoder;
         this.comparison = comparison;
         this.previous = first;
-        this.lastRevision = lastRevision;
     }
 
-    /// Adds the next revision. The revisions must have no gap.
-    void add(KeyEvent event) {
-        if (unreadable || complete || event.kind() == KeyEvent.Kind.DELETED) {
-            return;
-        }
-        try {
-            add(ObjectGuard.call(() -> write(event)));
-            complete = event.revision() == lastRevision;
-            previous = complete ? null : event.value();
-        } catch (UnreadableValueException _) {
-            // The two points may still be readable, and then tell what they can.
-            unreadable = true;
-        }
+    /// Adds the next put. The puts must have no gap.
+    void add(BackupKey put, DecodedObject object) throws UnreadableValueException {
+        add(ObjectGuard.call(() -> write(put.version() == 1, object.json())));
+        previous = object;
     }
 
-    private ObjectComparison.Write write(KeyEvent event) throws UnreadableValueException {
-        ObjectNode after = decoder.decode(event.key(), event.value()).json();
+    private ObjectComparison.Write write(boolean creation, ObjectNode after) {
         if (previous == null) {
             return new ObjectComparison.Write(
                     List.of(), ObjectChange.creation(key, after).author());
         }
-        ObjectNode before = decoder.decode(event.key(), previous).json();
-        if (event.kind() == KeyEvent.Kind.CREATED) {
+        ObjectNode before = previous.json();
+        if (creation) {
             return new ObjectComparison.Write(
                     comparison.fields(before, after), ObjectChange.creation(key, after).author());
         }
@@ -108,11 +85,6 @@ final class WriterTrace {
                 changedByClients.add(Place.of(field));
             }
         }
-    }
-
-    /// Returns whether every revision up to the later point has been read.
-    boolean isComplete() {
-        return complete;
     }
 
     /// Returns the authors of the revisions, in the order of their first write.

@@ -23,11 +23,11 @@ import dev.quorate.restore.keys.BackupKeys;
 import dev.quorate.restore.keys.KeyPlan;
 import dev.quorate.restore.keys.KeyWriter;
 import dev.quorate.restore.keys.OnConflict;
+import dev.quorate.restore.keys.StagedKeys;
 import dev.quorate.restore.keys.WantedKey;
 import dev.quorate.restore.kubernetes.ObjectSelection;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.rebuild.StagedInputs;
 
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -53,11 +53,11 @@ public final class KeyRestoreService {
     }
 
     /// The selected keys. Closing removes the downloaded files.
-    public record Selection(RestorePoint point, BackupKeys keys, StagedInputs inputs)
+    public record Selection(RestorePoint point, KeyScope scope, BackupKeys keys, StagedKeys staged)
             implements AutoCloseable {
         /// Returns the keys that were last written after a revision. Close only the result.
         public Selection changedAfter(long revision) {
-            return new Selection(point, keys.onlyChangedAfter(revision), inputs);
+            return new Selection(point, scope, keys.onlyChangedAfter(revision), staged);
         }
 
         /// Reads the selected keys one at a time.
@@ -67,7 +67,7 @@ public final class KeyRestoreService {
 
         @Override
         public void close() throws IOException {
-            inputs.close();
+            staged.close();
         }
     }
 
@@ -152,22 +152,14 @@ public final class KeyRestoreService {
     /// @throws OperatorException [Failure#NOT_FOUND] if none of the keys exists at the target
     public Selection select(RestoreTarget target, KeyScope keys, ProgressListener progress)
             throws IOException, InterruptedException {
-        return selectExisting(target, keys, ObjectDecoder.DEFAULT, progress);
-    }
-
-    /// Like [#select], with a decoder for the Kubernetes object that the target may name.
-    public Selection selectExisting(
-            RestoreTarget target, KeyScope keys, ObjectDecoder decoder, ProgressListener progress)
-            throws IOException, InterruptedException {
-        var selection = select(target, keys, decoder, progress);
-        try {
-            if (selection.keys().scopeIsEmpty()) {
-                throw noSuchKey(keys, selection.point());
+        try (var _ = history.reuseDownloads()) {
+            KeyPoint point = KeyPoint.resolve(history, target, ObjectDecoder.DEFAULT, progress);
+            StagedKeys staged = point.fetch(keys, progress);
+            if (staged.keys().selectionIsEmpty()) {
+                staged.close();
+                throw noSuchKey(keys, point.point());
             }
-            return selection;
-        } catch (Throwable failed) {
-            selection.close();
-            throw failed;
+            return new Selection(point.point(), keys, staged.keys(), staged);
         }
     }
 
@@ -184,24 +176,6 @@ public final class KeyRestoreService {
                         .on(history.name())
                         .withAll(keys.option())
                         .comment("lists the changes at other revisions"));
-    }
-
-    /// @param decoder reads the Kubernetes object that a target names, if that is encrypted
-    Selection select(
-            RestoreTarget target, KeyScope keys, ObjectDecoder decoder, ProgressListener progress)
-            throws IOException, InterruptedException {
-        var resolver = TargetResolver.forKeys(history, target, progress);
-        try (var _ = history.repository().reader().reuse().open()) {
-            var point = resolver.pointForKeys(decoder, progress);
-            var inputs = resolver.fetchKeys(point, progress);
-            try {
-
-                return new Selection(point, BackupKeys.load(inputs.rebuild(), keys), inputs);
-            } catch (Throwable failed) {
-                inputs.close();
-                throw failed;
-            }
-        }
     }
 
     /// Writes the keys to a new file with mode 0600, one [KeyItem] per line.
@@ -254,7 +228,7 @@ public final class KeyRestoreService {
         var journal =
                 new KeyRestoreJournal(
                         history.name(),
-                        keys.scope(),
+                        selection.scope(),
                         point.revision(),
                         point.lineage(),
                         policy,
@@ -267,9 +241,9 @@ public final class KeyRestoreService {
             KeyPlan plan =
                     KeyPlan.compare(
                             visitor ->
-                                    keys.forEach(
-                                            key -> visitor.visit(remarks.add(key, keys.scope()))),
-                            keys.scope(),
+                                    keys.forEach(key ->
+                                            visitor.visit(remarks.add(key, selection.scope()))),
+                            selection.scope(),
                             live,
                             false,
                             history.scratch());
@@ -329,7 +303,7 @@ public final class KeyRestoreService {
                 var command =
                         ResourceKey.parse(key.key())
                                 .map(object ->
-                                        selection.keys().scope() instanceof KeyScope.Key
+                                        selection.scope() instanceof KeyScope.Key
                                                         || object.namespace().isEmpty()
                                                 ? new ObjectSelection(
                                                         object.qualifiedResource(),

@@ -13,10 +13,10 @@ import dev.quorate.app.UnlockedOperation;
 import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.inspect.KeyEvent;
-import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.state.JournalEntry.Type;
+import dev.quorate.restore.keys.StagedKeys;
 import dev.quorate.restore.kubernetes.KubeClient;
 import dev.quorate.restore.kubernetes.Kubeconfig;
 import dev.quorate.restore.kubernetes.ObjectDeletionSearch;
@@ -35,19 +35,14 @@ import java.util.Optional;
 public final class KubeRestoreService {
     private final Optional<Cluster> cluster;
     private final TrustedHistory history;
-    private final KeyRestoreService keyRestores;
     private final ObjectDecoder decoder;
 
     /// @param cluster the cluster that was backed up, if it is in the state directory, for the
     ///   record of the restore
     public KubeRestoreService(
-            Optional<Cluster> cluster,
-            TrustedHistory history,
-            KeyRestoreService keyRestores,
-            ObjectDecoder decoder) {
+            Optional<Cluster> cluster, TrustedHistory history, ObjectDecoder decoder) {
         this.cluster = cluster;
         this.history = history;
-        this.keyRestores = keyRestores;
         this.decoder = decoder;
     }
 
@@ -109,37 +104,40 @@ public final class KubeRestoreService {
             Kubeconfig config,
             ProgressListener progress)
             throws IOException, InterruptedException {
-        return planFor(
-                selection,
-                _ -> keyRestores.select(target, KeyScope.all(), decoder, progress),
-                config);
+        return planFor(selection, _ -> resolve(target, progress), config, progress);
     }
 
     /// Like [#plan], for the point before the objects were last deleted.
     public Plan planUndeletion(
             ObjectSelection selection, Kubeconfig config, ProgressListener progress)
             throws IOException, InterruptedException {
-        return planFor(selection, api -> beforeDeletion(selection, api, progress), config);
+        return planFor(
+                selection, api -> beforeDeletion(selection, api, progress), config, progress);
     }
 
     private interface TargetSearch {
-        KeyRestoreService.Selection find(KubeClient api) throws IOException, InterruptedException;
+        KeyPoint find(KubeClient api) throws IOException, InterruptedException;
     }
 
-    private Plan planFor(ObjectSelection selection, TargetSearch target, Kubeconfig config)
+    private Plan planFor(
+            ObjectSelection selection,
+            TargetSearch target,
+            Kubeconfig config,
+            ProgressListener progress)
             throws IOException, InterruptedException {
         var api = new KubeClient(config);
-        try (var _ = history.repository().reader().reuse().open()) {
+        try (var _ = history.reuseDownloads()) {
             var liveUid = api.clusterUid();
             ObjectRestorer.requireNotTerminating(api, selection);
 
-            try (var keys = target.find(api)) {
+            KeyPoint found = target.find(api);
+            try (StagedKeys keys = found.fetch(selection.keys(decoder), progress)) {
                 var contents = selection.read(keys.keys(), decoder);
                 if (contents.entries().isEmpty()) {
                     throw notFound(
                             ErrorCode.NO_SUCH_OBJECT,
                             "%s does not exist at revision %d"
-                                    .formatted(selection.text(), keys.point().revision()));
+                                    .formatted(selection.text(), found.point().revision()));
                 }
                 Optional<Problem> mismatch = Optional.empty();
                 if (liveUid.isEmpty() || !liveUid.equals(contents.clusterUid())) {
@@ -157,7 +155,7 @@ public final class KubeRestoreService {
                         selection,
                         config,
                         api,
-                        keys.point(),
+                        found.point(),
                         mismatch,
                         ObjectRestorer.plan(api, selection, contents));
             }
@@ -235,7 +233,7 @@ public final class KubeRestoreService {
         return plan.result();
     }
 
-    private KeyRestoreService.Selection beforeDeletion(
+    private KeyPoint beforeDeletion(
             ObjectSelection selection, KubeClient api, ProgressListener progress)
             throws IOException, InterruptedException {
         Optional<KeyEvent> deletion;
@@ -263,12 +261,12 @@ public final class KubeRestoreService {
 
     /// A second run finds the object created again, and a busy cluster is always ahead of its
     /// backups. The object's UID shows that it has not been deleted once more.
-    private KeyRestoreService.Selection before(
+    private KeyPoint before(
             KeyEvent deletion, ObjectSelection selection, KubeClient api, ProgressListener progress)
             throws IOException, InterruptedException {
         try {
             var last = new RestoreTarget.BeforeDelete(deletion.key(), Optional.empty());
-            return keyRestores.select(last, KeyScope.all(), decoder, progress);
+            return resolve(last, progress);
         } catch (OperatorException refused) {
             if (refused.code() != ErrorCode.DELETION_NOT_ARCHIVED
                     || !ObjectRestorer.stillExists(
@@ -278,16 +276,22 @@ public final class KubeRestoreService {
         }
         var until = new RestoreTarget.Time(deletion.notAfter(), deletion.notAfter().toString());
         var archived = new RestoreTarget.BeforeDelete(deletion.key(), Optional.of(until));
-        return keyRestores.select(archived, KeyScope.all(), decoder, progress);
+        return resolve(archived, progress);
     }
 
     private ObjectSelection.Contents atLatestPoint(
             ObjectSelection selection, ProgressListener progress)
             throws IOException, InterruptedException {
         try (var latest =
-                keyRestores.select(new RestoreTarget.Newest(), KeyScope.all(), decoder, progress)) {
+                resolve(new RestoreTarget.Newest(), progress)
+                        .fetch(selection.keys(decoder), progress)) {
             return selection.read(latest.keys(), decoder);
         }
+    }
+
+    private KeyPoint resolve(RestoreTarget target, ProgressListener progress)
+            throws IOException, InterruptedException {
+        return KeyPoint.resolve(history, target, decoder, progress);
     }
 
     private OperatorException notFound(ErrorCode code, String problem) {

@@ -24,9 +24,7 @@ import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestorePointResolver;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.rebuild.RebuiltSnapshot;
 import dev.quorate.restore.rebuild.RestoreRepository;
-import dev.quorate.restore.rebuild.StagedInputs;
 
 import java.io.IOException;
 import java.util.Optional;
@@ -158,7 +156,7 @@ public final class TargetResolver {
 
     /// Resolves a target for a reader of keys, to whom users and roles do not matter, and reports
     /// what a plan would show.
-    public RestorePoint pointForKeys(ObjectDecoder decoder, ProgressListener progress)
+    RestorePoint pointForKeys(ObjectDecoder decoder, ProgressListener progress)
             throws IOException, InterruptedException {
         RestorePoint point = resolve(decoder).orThrow();
         report(point, progress);
@@ -168,22 +166,6 @@ public final class TargetResolver {
                             .formatted(point.lost().last(), point.revision()));
         }
         return point;
-    }
-
-    /// Downloads and verifies the keys at a point. The caller closes the result.
-    public StagedInputs fetchKeys(RestorePoint point, ProgressListener progress)
-            throws IOException, InterruptedException {
-        try (var transfer = progress.transfer()) {
-            StagedInputs inputs =
-                    repository().forKeys().fetch(point.chain(), history.scratch(), transfer);
-            try {
-                var _ = RebuiltSnapshot.compare(inputs);
-                return inputs;
-            } catch (Throwable failed) {
-                inputs.close();
-                throw failed;
-            }
-        }
     }
 
     /// Reports what a plan would show, for a command that prints none.

@@ -8,7 +8,7 @@ import dev.quorate.Text;
 import dev.quorate.TransferListener;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.TrustedHistory;
-import dev.quorate.app.restore.TargetResolver;
+import dev.quorate.app.restore.KeyPoint;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
@@ -16,9 +16,8 @@ import dev.quorate.backup.history.LiveRevision;
 import dev.quorate.backup.history.RecordedState;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.manager.state.Journal;
-import dev.quorate.restore.plan.RestorePoint;
+import dev.quorate.restore.keys.StagedKeys;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.rebuild.StagedInputs;
 import dev.quorate.restore.revert.ChangeCollector;
 import dev.quorate.restore.revert.ChangeSpan;
 import dev.quorate.restore.revert.ChangedKeys;
@@ -65,7 +64,7 @@ record WindowPipeline(
             RevertAdvice advice) {}
 
     Evidence read() throws IOException, InterruptedException {
-        try (var _ = history.repository().reader().reuse().open()) {
+        try (var _ = history.reuseDownloads()) {
             Evidence evidence;
             try (var transfer = progress.transfer()) {
                 evidence = readHistory(transfer);
@@ -195,14 +194,10 @@ record WindowPipeline(
 
     private void readValuesBefore(RevisionRange window) throws IOException, InterruptedException {
         long before = window.first() - 1;
-        var resolver =
-                TargetResolver.forKeys(
-                        history,
-                        new RestoreTarget.Revision(before, Optional.of(window.lineage())),
-                        progress);
-        RestorePoint point;
+        var target = new RestoreTarget.Revision(before, Optional.of(window.lineage()));
+        KeyPoint point;
         try {
-            point = resolver.pointForKeys(ObjectDecoder.DEFAULT, progress);
+            point = KeyPoint.resolve(history, target, ObjectDecoder.DEFAULT, progress);
         } catch (OperatorException unreachable) {
             // Its remedy names other targets, which a revert does not have.
             throw unreachable
@@ -211,8 +206,8 @@ record WindowPipeline(
                                     + unreachable.problem())
                     .withRemedy(Subcommand.BACKUP_STATUS.on(history.name()));
         }
-        try (StagedInputs inputs = resolver.fetchKeys(point, progress)) {
-            if (!changed.addValuesBefore(inputs.rebuild())) {
+        try (StagedKeys staged = point.fetch(changed.neededBefore(), progress)) {
+            if (!changed.addValuesBefore(staged.keys())) {
                 throw ErrorCode.ARCHIVE_MISMATCH.error(
                         "cannot revert: the window changes a key that does not exist at revision %d of the backups"
                                 .formatted(before),

@@ -53,8 +53,7 @@ class ObjectPresenterTest {
         var key = new ResourceKey("", "secrets", "shop", "db");
         return presenter.shown(
                 key,
-                new ObjectComparison(key, presenter.allFields())
-                        .fields(before.json(), after.json()));
+                new ObjectComparison(presenter.allFields()).fields(before.json(), after.json()));
     }
 
     private static DecodedObject secret(String fields) {

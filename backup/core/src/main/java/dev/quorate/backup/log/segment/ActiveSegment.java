@@ -102,7 +102,7 @@ public final class ActiveSegment implements AutoCloseable {
             reserve(1 + Long.BYTES).put(SegmentFormat.REVISION).putLong(chain.revision() + 1);
             writtenBytes += 1 + Long.BYTES;
         }
-        chain.event(deletion, keyValue);
+        chain.event(deletion, ByteBuffer.wrap(keyValue));
         reserve(1 + Integer.BYTES).put(SegmentFormat.eventTag(deletion)).putInt(keyValue.length);
         put(keyValue);
         writtenBytes += 1 + Integer.BYTES + keyValue.length;

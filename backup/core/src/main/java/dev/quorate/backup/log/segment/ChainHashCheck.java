@@ -1,5 +1,7 @@
 package dev.quorate.backup.log.segment;
 
+import java.nio.ByteBuffer;
+
 /// Recomputes the chain hash of an archived revision to check that the cluster still has the same
 /// events for it.
 public final class ChainHashCheck {
@@ -15,7 +17,7 @@ public final class ChainHashCheck {
     }
 
     public void event(boolean deletion, byte[] keyValue) {
-        digest.event(deletion, keyValue);
+        digest.event(deletion, ByteBuffer.wrap(keyValue));
     }
 
     /// Returns whether the events match the archive. Call it once, after the last event.

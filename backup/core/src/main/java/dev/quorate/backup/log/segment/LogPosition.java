@@ -2,6 +2,7 @@ package dev.quorate.backup.log.segment;
 
 import dev.quorate.backup.format.LineageId;
 
+import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /// A position in a hash chain.
@@ -42,7 +43,7 @@ public record LogPosition(LineageId lineage, long revision, ChainHash hash) {
             digest.begin(next);
         }
 
-        void event(boolean deletion, byte[] keyValue) {
+        void event(boolean deletion, ByteBuffer keyValue) {
             digest.event(deletion, keyValue);
         }
 

@@ -24,8 +24,8 @@ final class RevisionDigest {
         sum.update(number.flip());
     }
 
-    void event(boolean deletion, byte[] keyValue) {
-        number.clear().put(SegmentFormat.eventTag(deletion)).putInt(keyValue.length);
+    void event(boolean deletion, ByteBuffer keyValue) {
+        number.clear().put(SegmentFormat.eventTag(deletion)).putInt(keyValue.remaining());
         sum.update(number.flip());
         sum.update(keyValue);
     }

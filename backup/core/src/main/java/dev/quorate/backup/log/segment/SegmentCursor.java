@@ -1,14 +1,11 @@
 package dev.quorate.backup.log.segment;
 
-import com.github.luben.zstd.ZstdIOException;
-
-import dev.quorate.backup.encryption.DecryptionException;
 import dev.quorate.backup.log.segment.SegmentException.Kind;
+import dev.quorate.backup.snapshot.mvcc.EncodedKeyValue;
 
 import java.io.Closeable;
-import java.io.DataInputStream;
-import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,28 +23,26 @@ import java.util.OptionalLong;
 public final class SegmentCursor implements AutoCloseable {
     private final Segment segment;
     private final ChainKey key;
-    private final DataInputStream body;
+    private final BodyBuffer body;
     private final Closeable source;
     private final LogPosition.Tracker chain;
     private final List<LeaseGrant> leases = new ArrayList<>();
+    private final EncodedKeyValue event = new EncodedKeyValue();
     private OptionalLong digest = OptionalLong.empty();
-    private long bytesLeft;
     private long revision;
     private long events;
     private int eventsOfRevision;
     private boolean inRevision;
     private boolean ended;
     private boolean deletion;
-    private byte[] keyValue = new byte[0];
     private Instant notBefore = Instant.EPOCH;
     private Instant notAfter = Instant.EPOCH;
 
-    private SegmentCursor(Segment segment, ChainKey key, DataInputStream body, Closeable source) {
+    private SegmentCursor(Segment segment, ChainKey key, InputStream body, Closeable source) {
         this.segment = segment;
         this.key = key;
-        this.body = body;
+        this.body = new BodyBuffer(body, segment.bodyBytes(), key.keyed() ? 1 + ChainKey.BYTES : 0);
         this.source = source;
-        this.bytesLeft = segment.bodyBytes() - (key.keyed() ? 1 + ChainKey.BYTES : 0);
         this.chain =
                 new LogPosition.Tracker(
                         new LogPosition(segment.lineage(), segment.first() - 1, segment.before()),
@@ -56,8 +51,7 @@ public final class SegmentCursor implements AutoCloseable {
 
     /// @param key the chain key, already read from the body if the segment is encrypted
     /// @param source closed with the cursor
-    static SegmentCursor over(
-            Segment segment, ChainKey key, DataInputStream body, Closeable source) {
+    static SegmentCursor over(Segment segment, ChainKey key, InputStream body, Closeable source) {
         return new SegmentCursor(segment, key, body, source);
     }
 
@@ -76,7 +70,7 @@ public final class SegmentCursor implements AutoCloseable {
             finish(tag);
             return false;
         }
-        revision = number();
+        revision = body.readLong();
         if (revision != chain.revision() + 1 || revision > segment.last()) {
             throw broken("revision %d follows %d".formatted(revision, chain.revision()));
         }
@@ -103,32 +97,25 @@ public final class SegmentCursor implements AutoCloseable {
 
     private boolean event(boolean deleted) throws IOException {
         deletion = deleted;
-        take(Integer.BYTES);
-        int length = in(body::readInt);
-        if (length < 0 || length > Math.min(SegmentFormat.EVENT_BYTES_MAX, bytesLeft)) {
+        int length = body.readInt();
+        if (length < 0 || length > Math.min(SegmentFormat.EVENT_BYTES_MAX, body.bytesLeft())) {
             throw broken("invalid event length %d".formatted(length));
         }
-        take(length);
-        keyValue = in(() -> body.readNBytes(length));
-        if (keyValue.length < length) {
-            throw broken(
-                    "uncompressed body is shorter than %d bytes".formatted(segment.bodyBytes()));
-        }
-        chain.event(deletion, keyValue);
+        body.read(length, event);
+        chain.event(deletion, event.bytes());
         eventsOfRevision++;
         return true;
     }
 
     private boolean endRevision() throws IOException {
-        take(Integer.BYTES);
-        int stated = in(body::readInt);
+        int stated = body.readInt();
         if (stated != eventsOfRevision || stated == 0) {
             throw broken(
                     "revision %d has an event count of %d, expected %d"
                             .formatted(revision, eventsOfRevision, stated));
         }
-        notBefore = SegmentFormat.time(number());
-        notAfter = SegmentFormat.time(number());
+        notBefore = SegmentFormat.time(body.readLong());
+        notAfter = SegmentFormat.time(body.readLong());
         chain.end();
         events += eventsOfRevision;
         inRevision = false;
@@ -138,17 +125,17 @@ public final class SegmentCursor implements AutoCloseable {
     private void finish(byte first) throws IOException {
         byte tag = first;
         while (tag == SegmentFormat.LEASE) {
-            long lease = number();
-            long seconds = number();
-            var at = SegmentFormat.time(number());
+            long lease = body.readLong();
+            long seconds = body.readLong();
+            var at = SegmentFormat.time(body.readLong());
             leases.add(
                     new LeaseGrant(
                             lease,
                             seconds > 0 ? OptionalLong.of(seconds) : OptionalLong.empty(),
                             at));
-            tag = tag();
+            tag = body.readByte();
         }
-        if (tag != SegmentFormat.BODY_END || bytesLeft != 0) {
+        if (tag != SegmentFormat.BODY_END || body.bytesLeft() != 0) {
             throw broken("unexpected record type %d at the end".formatted(tag));
         }
         var reached = chain.position();
@@ -177,9 +164,14 @@ public final class SegmentCursor implements AutoCloseable {
         return deletion;
     }
 
-    /// Returns the `mvccpb.KeyValue` of the current event, as etcd encoded it.
+    /// Returns the `mvccpb.KeyValue` of the current event, until the cursor advances.
+    public EncodedKeyValue event() {
+        return event;
+    }
+
+    /// Returns a copy of [#event], as etcd encoded it.
     public byte[] keyValue() {
-        return keyValue;
+        return event.toArray();
     }
 
     /// Returns the earliest possible commit time of the revision. Valid after its last event.
@@ -219,50 +211,12 @@ public final class SegmentCursor implements AutoCloseable {
     }
 
     private byte tagAfterDigest() throws IOException {
-        byte tag = tag();
+        byte tag = body.readByte();
         if (tag != SegmentFormat.DIGEST) {
             return tag;
         }
-        digest = OptionalLong.of(number());
-        return tag();
-    }
-
-    private byte tag() throws IOException {
-        take(1);
-        return in(body::readByte);
-    }
-
-    private long number() throws IOException {
-        take(Long.BYTES);
-        return in(body::readLong);
-    }
-
-    private void take(long bytes) throws SegmentException {
-        bytesLeft -= bytes;
-        if (bytesLeft < 0) {
-            throw broken(
-                    "uncompressed body is longer than %d bytes".formatted(segment.bodyBytes()));
-        }
-    }
-
-    private interface Read<T> {
-        T read() throws IOException;
-    }
-
-    private <T> T in(Read<T> read) throws IOException {
-        try {
-            return read.read();
-        } catch (EOFException shortBody) {
-            throw new SegmentException(
-                    Kind.CHAIN_BROKEN,
-                    "uncompressed body is shorter than %d bytes".formatted(segment.bodyBytes()),
-                    shortBody);
-        } catch (ZstdIOException | DecryptionException malformed) {
-            throw new SegmentException(
-                    Kind.CHAIN_BROKEN,
-                    "cannot decode the body: " + malformed.getMessage(),
-                    malformed);
-        }
+        digest = OptionalLong.of(body.readLong());
+        return body.readByte();
     }
 
     private static SegmentException broken(String detail) {

@@ -147,6 +147,10 @@ public final class SegmentFile {
         return buffer.array();
     }
 
+    public Path file() {
+        return file;
+    }
+
     public Segment segment() {
         return segment;
     }
@@ -193,7 +197,6 @@ public final class SegmentFile {
     }
 
     private static DataInputStream decompressed(InputStream compressed) throws IOException {
-        return new DataInputStream(
-                new BufferedInputStream(new ZstdInputStream(compressed), BUFFER_BYTES));
+        return new DataInputStream(new ZstdInputStream(compressed));
     }
 }

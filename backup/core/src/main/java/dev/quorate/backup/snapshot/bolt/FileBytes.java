@@ -104,6 +104,10 @@ public final class FileBytes {
         MemorySegment.copy(segment, offset, target, targetOffset, length);
     }
 
+    public MemorySegment slice(long offset, long length) {
+        return segment.asSlice(offset, length);
+    }
+
     public byte[] copy(long offset, int length) {
         var target = new byte[length];
         copy(offset, target, 0, length);

@@ -3,6 +3,8 @@ package dev.quorate.backup.snapshot.mvcc;
 import dev.quorate.backup.snapshot.bolt.FileBytes;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
 
+import java.lang.foreign.MemorySegment;
+
 /// A change to a key as etcd stores it: the revision key, directly followed in memory by the
 /// encoded `KeyValue`. A cursor is itself the current entry, so the values are valid only until it
 /// advances.
@@ -32,13 +34,14 @@ public abstract sealed class Entry permits EntryCursor, EventEntry {
     }
 
     public long valueLength() {
+        requireComplete();
         return fields().valueLength;
     }
 
     /// Returns the value, which is empty for a tombstone. Check [#valueLength] first if memory is
     /// limited.
     public byte[] value() throws SnapshotException {
-        return copy(fields().valueOffset, fields().valueLength);
+        return copy(fields().valueOffset, valueLength());
     }
 
     /// Returns at most the given number of bytes from the start of the value.
@@ -63,13 +66,37 @@ public abstract sealed class Entry permits EntryCursor, EventEntry {
 
     /// Returns the key's lease, or 0.
     public long lease() {
+        requireComplete();
         return fields().lease;
     }
 
     /// Returns the `mvccpb.KeyValue` as etcd encoded it.
     public byte[] encodedKeyValue() throws SnapshotException {
+        requireComplete();
         long start = dataOffset() + revisionKeyLength();
         return copy(start, dataEnd() - start);
+    }
+
+    /// Returns where [#encodedKeyValue] lies in the snapshot or among the events. Unlike the entry,
+    /// the result remains valid for as long as those do.
+    public MemorySegment location() {
+        requireComplete();
+        return source();
+    }
+
+    abstract MemorySegment source();
+
+    /// Returns what the entry lacks at its end.
+    Event.Omitted omitted() {
+        return Event.Omitted.NOTHING;
+    }
+
+    /// Keeps a value that was not selected from passing for an empty one.
+    private void requireComplete() {
+        if (omitted().bytes() > 0) {
+            throw new IllegalStateException(
+                    "the value at revision %d was not selected".formatted(main()));
+        }
     }
 
     abstract KeyValueFields fields();

@@ -9,6 +9,7 @@ import dev.quorate.backup.snapshot.bolt.SnapshotException;
 import dev.quorate.backup.snapshot.bolt.TreeCursor;
 
 import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 
 /// Iterates over the `key` bucket in revision order, visiting every change that the file still
@@ -99,6 +100,11 @@ public final class EntryCursor extends Entry {
     @Override
     public FileBytes bytes() {
         return bytes;
+    }
+
+    @Override
+    MemorySegment source() {
+        return bytes.slice(encodedOffset, encodedLength);
     }
 
     @Override

@@ -27,6 +27,8 @@ final class EventEntry extends Entry implements AutoCloseable {
     private MemorySegment memory;
     private FileBytes bytes;
     private KeyValueFields fields;
+    private MemorySegment encoded = MemorySegment.NULL;
+    private Event.Omitted omitted = Event.Omitted.NOTHING;
     private long main;
     private long sub;
     private boolean tombstone;
@@ -40,7 +42,8 @@ final class EventEntry extends Entry implements AutoCloseable {
 
     /// @throws RebuildException if etcd could not have produced this event
     void load(Event event) throws RebuildException {
-        var encoded = event.keyValue();
+        encoded = event.keyValue();
+        omitted = event.omitted();
         main = event.revision();
         sub = event.sub();
         tombstone = event.kind() == Event.Kind.DELETE;
@@ -114,6 +117,16 @@ final class EventEntry extends Entry implements AutoCloseable {
     @Override
     public FileBytes bytes() {
         return bytes;
+    }
+
+    @Override
+    MemorySegment source() {
+        return encoded;
+    }
+
+    @Override
+    Event.Omitted omitted() {
+        return omitted;
     }
 
     @Override

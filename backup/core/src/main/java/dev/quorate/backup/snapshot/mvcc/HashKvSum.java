@@ -28,6 +28,9 @@ public final class HashKvSum {
         entries++;
         if (included(entry)) {
             checksum.add(entry.bytes(), entry.dataOffset(), entry.dataEnd());
+            if (entry.omitted().bytes() > 0) {
+                checksum.join(entry.omitted().crc32c(), entry.omitted().bytes());
+            }
         }
         if (entry.isBufferReused()) {
             checksum.flush();

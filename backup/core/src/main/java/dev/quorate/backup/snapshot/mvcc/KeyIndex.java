@@ -91,6 +91,11 @@ public final class KeyIndex implements AutoCloseable {
         }
     }
 
+    /// Numbers an entry whose key is of no interest.
+    public void skip() {
+        records++;
+    }
+
     /// Returns the batch position of the next entry.
     public int batchPosition() {
         return waiting;

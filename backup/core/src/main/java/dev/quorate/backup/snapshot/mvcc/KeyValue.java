@@ -1,6 +1,5 @@
 package dev.quorate.backup.snapshot.mvcc;
 
-import dev.quorate.backup.snapshot.bolt.FileBytes;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
 
 /// A decoded `mvccpb.KeyValue` from a watch event or a snapshot.
@@ -14,15 +13,8 @@ public record KeyValue(
     /// @param encoded the `mvccpb.KeyValue` of a put or deletion
     /// @throws SnapshotException if it is malformed
     public static KeyValue decode(byte[] encoded) throws SnapshotException {
-        var bytes = FileBytes.of(encoded);
-        var fields = new KeyValueFields(bytes);
-        fields.read(0, encoded.length);
-        return new KeyValue(
-                bytes.copy(fields.keyOffset, (int) fields.keyLength),
-                fields.createRevision,
-                fields.modRevision,
-                fields.version,
-                bytes.copy(fields.valueOffset, (int) fields.valueLength),
-                fields.lease);
+        var pair = new EncodedKeyValue();
+        pair.moveTo(encoded, 0, encoded.length);
+        return pair.decode();
     }
 }

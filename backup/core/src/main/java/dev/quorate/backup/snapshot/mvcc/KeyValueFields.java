@@ -14,6 +14,10 @@ final class KeyValueFields {
     long createRevision;
     long modRevision;
     long version;
+
+    /// Where the tag of the value begins.
+    long valueFieldOffset;
+
     long valueOffset;
     long valueLength;
     long lease;
@@ -35,6 +39,7 @@ final class KeyValueFields {
                 case 3 -> modRevision = reader.number();
                 case 4 -> version = reader.number();
                 case 5 -> {
+                    valueFieldOffset = reader.fieldOffset();
                     valueOffset = reader.bytes();
                     valueLength = reader.length();
                 }

@@ -23,6 +23,7 @@ public final class ProtobufReader {
     private final Kind kind;
     private long at;
     private long end;
+    private long fieldOffset;
     private int field;
     private int wireType;
     private long length;
@@ -44,13 +45,13 @@ public final class ProtobufReader {
         if (at == end) {
             return false;
         }
-        long start = at;
+        fieldOffset = at;
         long tag = varint();
         wireType = (int) (tag & 7);
         long number = tag >>> 3;
         if (number == 0 || number > FIELD_MAX) {
             throw new SnapshotException(
-                    kind, start, "invalid protobuf field number %d".formatted(number));
+                    kind, fieldOffset, "invalid protobuf field number %d".formatted(number));
         }
         field = (int) number;
         return true;
@@ -58,6 +59,11 @@ public final class ProtobufReader {
 
     public int field() {
         return field;
+    }
+
+    /// Returns where the tag of the current field begins.
+    long fieldOffset() {
+        return fieldOffset;
     }
 
     /// Returns whether the current field is length-delimited.

@@ -5,6 +5,7 @@ import dev.quorate.backup.snapshot.bolt.FileBytes;
 import org.jspecify.annotations.Nullable;
 
 import java.nio.charset.StandardCharsets;
+import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 
 /// Computes CRC-32C over ranges of a file, as etcd does over keys and values. Adjacent ranges are
@@ -17,6 +18,12 @@ public final class RangeChecksum {
     private static final int POLYNOMIAL = 0x82F6_3B78;
 
     private static final int X_TO_THE_8TH = 1 << 23;
+
+    /// The factors that shift a checksum by 1, 2, 4 and so on bytes.
+    private static final int[] SHIFTS =
+            IntStream.iterate(X_TO_THE_8TH, power -> product(power, power))
+                    .limit(Long.SIZE)
+                    .toArray();
 
     private final CRC32C checksum = new CRC32C();
     private final byte[] chunk = new byte[CHUNK_BYTES];
@@ -45,8 +52,13 @@ public final class RangeChecksum {
 
     /// Appends everything that was added to another checksum.
     public void join(RangeChecksum next) {
-        before = joined(value(), next.value(), next.length);
-        length += next.length;
+        join(next.value(), next.length);
+    }
+
+    /// Appends bytes of which only the checksum is known.
+    void join(int crc32c, long bytes) {
+        before = joined(value(), crc32c, bytes);
+        length += bytes;
         checksum.reset();
         lengthSinceJoin = 0;
     }
@@ -60,12 +72,8 @@ public final class RangeChecksum {
     /// many zero bytes as the second part has, which is a polynomial multiplication.
     private static int joined(int first, int second, long secondLength) {
         int moved = first;
-        int power = X_TO_THE_8TH;
-        for (long left = secondLength; left != 0; left >>>= 1) {
-            if ((left & 1) != 0) {
-                moved = product(power, moved);
-            }
-            power = product(power, power);
+        for (long left = secondLength; left != 0; left &= left - 1) {
+            moved = product(SHIFTS[Long.numberOfTrailingZeros(left)], moved);
         }
         return moved ^ second;
     }

@@ -5,6 +5,7 @@ import dev.quorate.backup.snapshot.bolt.PageLayout;
 import dev.quorate.backup.snapshot.mvcc.EntryVisitor;
 import dev.quorate.backup.snapshot.mvcc.EventSource;
 import dev.quorate.backup.snapshot.mvcc.HashKv;
+import dev.quorate.backup.snapshot.mvcc.KeyFilter;
 import dev.quorate.backup.snapshot.mvcc.TombstoneRule;
 
 import java.io.IOException;
@@ -213,7 +214,12 @@ public record Rebuild(
 
     /// Visits every key that exists at the target revision, in mod revision order.
     public void forEachLive(EntryVisitor visitor) throws IOException, InterruptedException {
-        new RebuildInput(this).forEachLive(visitor);
+        live(KeyFilter.ALL).forEach(visitor);
+    }
+
+    /// Finds the selected keys that exist at the target revision, without reading a value.
+    public LiveEntries live(KeyFilter filter) throws IOException, InterruptedException {
+        return LiveEntries.find(new RebuildInput(this), filter);
     }
 
     /// Writes the file under a temporary name, verifies it and renames it. A failed or interrupted

@@ -86,24 +86,6 @@ final class RebuildInput {
         });
     }
 
-    void forEachLive(EntryVisitor visitor) throws IOException, InterruptedException {
-        requireReachable();
-        reading(() -> {
-            try (var arena = Arena.ofConfined()) {
-                var newest = new HashKvReader(history, seed()).newestPuts(revision, arena);
-                long[] number = {0};
-                history.forEachUpTo(
-                        revision,
-                        entry -> {
-                            if (newest.contains(++number[0]) && !entry.bumpMark()) {
-                                visitor.visit(entry);
-                            }
-                        });
-                return number[0];
-            }
-        });
-    }
-
     RebuildResult writeTo(Path target, Trailer trailer, EntryVisitor live)
             throws IOException, InterruptedException {
         requireReachable();

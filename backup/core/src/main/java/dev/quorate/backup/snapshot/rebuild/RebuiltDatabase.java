@@ -15,6 +15,7 @@ import dev.quorate.backup.snapshot.mvcc.Compaction;
 import dev.quorate.backup.snapshot.mvcc.Entry;
 import dev.quorate.backup.snapshot.mvcc.EntryVisitor;
 import dev.quorate.backup.snapshot.mvcc.HashKvSum;
+import dev.quorate.backup.snapshot.mvcc.KeyFilter;
 import dev.quorate.io.DiskReserve;
 
 import java.io.IOException;
@@ -95,7 +96,7 @@ final class RebuiltDatabase {
             throws IOException, InterruptedException {
         boolean onlyLive = compaction.revision() >= source.revision();
         if (!onlyLive) {
-            source.forEachLive(liveKeys);
+            LiveEntries.find(source, KeyFilter.ALL).forEach(liveKeys);
         }
         if (compaction.equals(Compaction.NONE)) {
             source.history().forEachUpTo(source.revision(), entry -> write(entry, tree, live));

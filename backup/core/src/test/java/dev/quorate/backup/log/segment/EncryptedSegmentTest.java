@@ -120,7 +120,7 @@ class EncryptedSegmentTest {
         for (long revision = 11; revision <= 30; revision++) {
             plain.begin(revision);
             for (var change : Segments.changes(revision)) {
-                plain.event(change.deletion(), change.bytes().getBytes(StandardCharsets.UTF_8));
+                plain.event(change.deletion(), StandardCharsets.UTF_8.encode(change.bytes()));
             }
             plain.end();
         }

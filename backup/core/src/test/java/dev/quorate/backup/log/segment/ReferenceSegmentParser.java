@@ -66,7 +66,7 @@ record ReferenceSegmentParser(LogPosition end, long events, long leases, boolean
                 }
                 var keyValue = new byte[length];
                 body.get(keyValue);
-                next.event(kind == 3, keyValue);
+                next.event(kind == 3, ByteBuffer.wrap(keyValue));
                 changes++;
             }
             if (kind != 4 || changes == 0 || body.getInt() != changes) {

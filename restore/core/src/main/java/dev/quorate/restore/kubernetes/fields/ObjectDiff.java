@@ -93,6 +93,11 @@ public final class ObjectDiff {
         return one.equals(other) ? 0 : 1;
     }
 
+    /// Returns the differences in the [#content], and learns the keys of lists from both versions.
+    public List<FieldDifference> inContent(ObjectNode before, ObjectNode after) {
+        return withKeysOf(before).withKeysOf(after).between(content(before), content(after));
+    }
+
     /// Returns the differences. An added or removed map is listed by its fields, and an item of a
     /// list as a whole.
     public List<FieldDifference> between(JsonNode before, JsonNode after) {

@@ -37,12 +37,8 @@ public record ObjectChange(
     /// @param diff learns the keys of lists from both versions
     public static ObjectChange update(
             ResourceKey key, ObjectNode before, ObjectNode after, ObjectDiff diff) {
-        List<FieldDifference> differences =
-                diff.withKeysOf(before)
-                        .withKeysOf(after)
-                        .between(ObjectDiff.content(before), ObjectDiff.content(after));
-        ChangeAuthor author =
-                ChangeAuthor.ofUpdate(FieldOwners.of(before), FieldOwners.of(after), differences);
+        List<FieldDifference> differences = diff.inContent(before, after);
+        ChangeAuthor author = ChangeAuthor.ofUpdate(before, after, differences);
         return new ObjectChange(key, Optional.of(before), Optional.of(after), differences, author);
     }
 

@@ -7,23 +7,19 @@ import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectGuard;
 import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
-import dev.quorate.backup.snapshot.rebuild.Rebuild;
-import dev.quorate.io.DiskReserve;
+import dev.quorate.backup.snapshot.mvcc.KeyFilter;
 import dev.quorate.manager.host.local.ScratchDirectory;
+import dev.quorate.restore.keys.BackupKeys;
+import dev.quorate.restore.keys.ValueFile;
 import dev.quorate.restore.kubernetes.ObjectRules;
 import dev.quorate.restore.kubernetes.ObjectScope;
 import dev.quorate.restore.revert.ChangeCollector;
 
 import org.jspecify.annotations.Nullable;
 
-import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -46,8 +42,7 @@ public final class ObjectVersions implements ChangeCollector {
 
     private final ObjectScope scope;
     private final ObjectDecoder decoder;
-    private final Path file;
-    private final FileChannel values;
+    private final ValueFile values;
     private final Map<ByteBuffer, Log> logs = new HashMap<>();
     private final Dependents dependents;
     private int size;
@@ -82,9 +77,7 @@ public final class ObjectVersions implements ChangeCollector {
         this.scope = scope;
         this.decoder = decoder;
         this.dependents = new Dependents(decoder);
-        this.file = scratch.newFile();
-        this.values =
-                DiskReserve.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ);
+        this.values = new ValueFile(scratch);
     }
 
     @Override
@@ -151,12 +144,7 @@ public final class ObjectVersions implements ChangeCollector {
     }
 
     private Version store(long revision, byte[] value, boolean inWindow) throws IOException {
-        var version = new Version(revision, values.position(), value.length, inWindow);
-        ByteBuffer buffer = ByteBuffer.wrap(value);
-        while (buffer.hasRemaining()) {
-            values.write(buffer);
-        }
-        return version;
+        return new Version(revision, values.add(value), value.length, inWindow);
     }
 
     @Override
@@ -171,22 +159,21 @@ public final class ObjectVersions implements ChangeCollector {
     }
 
     @Override
-    public boolean addValuesBefore(Rebuild before) throws IOException, InterruptedException {
-        before.forEachEntry(
-                0,
-                entry -> {
-                    byte[] etcdKey = entry.key();
-                    Log log = logs.get(ByteBuffer.wrap(etcdKey));
-                    if (log != null && log.existedBefore) {
-                        log.before =
-                                entry.tombstone()
-                                        ? null
-                                        : store(entry.modRevision(), entry.value(), false);
-                    }
-                    if (isKubeSystem(etcdKey) && !entry.tombstone()) {
-                        clusterUid = uid(etcdKey, entry.value());
-                    }
-                });
+    public KeyFilter neededBefore() {
+        return etcdKey -> logs.containsKey(ByteBuffer.wrap(etcdKey)) || isKubeSystem(etcdKey);
+    }
+
+    @Override
+    public boolean addValuesBefore(BackupKeys before) throws IOException, InterruptedException {
+        before.forEach(stored -> {
+            Log log = logs.get(ByteBuffer.wrap(stored.key()));
+            if (log != null && log.existedBefore) {
+                log.before = store(stored.modRevision(), stored.value(), false);
+            }
+            if (isKubeSystem(stored.key())) {
+                clusterUid = uid(stored.key(), stored.value());
+            }
+        });
         return logs.values().stream().noneMatch(log -> log.existedBefore && log.before == null);
     }
 
@@ -249,19 +236,11 @@ public final class ObjectVersions implements ChangeCollector {
         if (version.bytes() == 0) {
             return Optional.empty();
         }
-        ByteBuffer buffer = ByteBuffer.allocate(version.bytes());
-        while (buffer.hasRemaining()) {
-            if (values.read(buffer, version.position() + buffer.position()) < 0) {
-                throw new EOFException(file.toString());
-            }
-        }
-        return Optional.of(decoder.decode(log.etcdKey, buffer.array()));
+        return Optional.of(decoder.decode(log.etcdKey, values.read(version.position())));
     }
 
     @Override
     public void close() throws IOException {
-        try (values) {
-            Files.deleteIfExists(file);
-        }
+        values.close();
     }
 }
