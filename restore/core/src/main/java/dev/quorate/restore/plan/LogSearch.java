@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -104,12 +105,25 @@ public record LogSearch(Reading reading) {
                 reads.remove().close();
                 lastPut = Math.max(lastPut, changes.lastPut());
                 if (changes.lastDeletion().isPresent()) {
+                    finish(reads);
                     return new KeyChanges(changes.lastDeletion(), lastPut);
                 }
             }
             return new KeyChanges(Optional.empty(), lastPut);
         } finally {
             reads.forEach(BackgroundTask::close);
+        }
+    }
+
+    /// Lets the downloads end, because the point before the deletion needs those segments next.
+    private static void finish(Collection<BackgroundTask<KeyChanges>> reads)
+            throws InterruptedException {
+        for (BackgroundTask<KeyChanges> read : reads) {
+            try {
+                var _ = read.get();
+            } catch (IOException | OperatorException _) {
+                // The search did not need this segment, and a reader that does reports it.
+            }
         }
     }
 
