@@ -324,8 +324,8 @@ class ArchitectureTest {
             textBlock =
                     """
                     # StoredInput limits each read, and tells an unreadable object from an outage.
-                    (Azure|Backup|Directory|Fenced|PastS3|S3)Store.open: StoredInput DirectoryStore FencedStore WriteCheck
-                    (Backup|Directory|Fenced|PastS3|S3)Store.readDated: StoredInput FencedStore
+                    (Azure|Backup|Directory|Fenced|Kept|PastS3|S3)Store.open: StoredInput DirectoryStore FencedStore KeptStore WriteCheck
+                    (Backup|Directory|Fenced|Kept|PastS3|S3)Store.readDated: StoredInput FencedStore KeptStore
                     # These check the key and the name, and drop the padding.
                     Pass.keep: DocumentScan SegmentFetcher
                     # A message may show only a key that is in the state, or that the operator has named.

@@ -4,6 +4,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Problem;
 import dev.quorate.app.automation.AutomationService;
 import dev.quorate.app.automation.SecondaryCopier;
+import dev.quorate.app.automation.StoreMonitor;
 import dev.quorate.app.status.ActiveConditions;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.wiring.Ports;
@@ -186,12 +187,13 @@ final class ModelDaemon {
         ports.program.clock().pause(TASK_INTERVAL);
         automation.recordRecipients(state);
         automation.updateEscrow(state);
-        automation.checkInventory(state);
+        // A new monitor compares the claim at its first probe.
+        StoreMonitor store = automation.storeMonitor(state);
         Optional<Condition> probed =
-                automation
-                        .probeStore(state)
+                store.probe()
                         .condition(state.name())
                         .map(found -> found.withSince(automation.clock().instant()));
+        store.scanIfDue();
         ActiveConditions.write(state, ActiveConditions.continuing(state, probed).stream().toList());
         if (automation.schedule(state, JobType.SNAPSHOT).isPresent()) {
             try (var cluster = automation.open(state)) {
@@ -235,7 +237,7 @@ final class ModelDaemon {
         }
     }
 
-    private static void uploadAndPoll(SteppedArchiver archiver) throws InterruptedException {
+    static void uploadAndPoll(SteppedArchiver archiver) throws InterruptedException {
         boolean storeWorks = true;
         while (storeWorks && archiver.status().spooledSegments() > 0) {
             storeWorks = archiver.publish();

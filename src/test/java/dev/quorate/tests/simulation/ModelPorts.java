@@ -18,6 +18,8 @@ import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.PutResult;
+import dev.quorate.backup.store.StoreProtection;
+import dev.quorate.backup.store.StoredObject;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.host.local.ScratchDirectory;
@@ -44,6 +46,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
 
 /// The [Ports] of one simulated process.
 final class ModelPorts {
@@ -158,8 +161,11 @@ final class ModelPorts {
 
     /// A real directory store with a crash point before each change.
     private final class Store extends ForwardingStore {
-        Store(BackupStore directory) {
-            super(directory);
+        private final BackupStore opened;
+
+        Store(BackupStore opened) {
+            super(opened);
+            this.opened = opened;
         }
 
         @Override
@@ -172,6 +178,16 @@ final class ModelPorts {
             PutResult result = super.put(key, source, condition);
             deployment.storeAudit.written(this, key);
             return result;
+        }
+
+        @Override
+        public Stream<StoredObject> listAfter(String folder, ObjectKey start) throws IOException {
+            return opened.listAfter(folder, start);
+        }
+
+        @Override
+        public StoreProtection protection() throws IOException {
+            return opened.protection();
         }
 
         @Override

@@ -5,6 +5,7 @@ import dev.quorate.app.activity.PerformanceRecorder;
 import dev.quorate.app.automation.AutomationService;
 import dev.quorate.app.automation.OldDataWatcher;
 import dev.quorate.app.automation.SecondaryCopier;
+import dev.quorate.app.automation.StoreMonitor;
 import dev.quorate.backup.archiver.ChangeListener;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.SpoolState;
@@ -60,6 +61,7 @@ final class BackupSupervisor implements AutoCloseable {
                 new PerformanceRecorder(
                         cluster, () -> automation.open(cluster), automation.clock());
         var oldData = automation.oldDataWatcher(cluster, binaries);
+        var store = automation.storeMonitor(cluster);
         monitoring.put(
                 name,
                 new Monitoring(
@@ -69,9 +71,7 @@ final class BackupSupervisor implements AutoCloseable {
                                         "store-probe",
                                         name,
                                         ClusterCollector.STORE_PROBE_INTERVAL,
-                                        () ->
-                                                collector.storeProbed(
-                                                        automation.probeStore(cluster))),
+                                        () -> collector.storeProbed(store.probe())),
                                 Worker.periodic(
                                         "access-check",
                                         name,
@@ -97,8 +97,8 @@ final class BackupSupervisor implements AutoCloseable {
                                 Worker.periodic(
                                         "inventory",
                                         name,
-                                        INVENTORY_INTERVAL,
-                                        () -> automation.checkInventory(cluster)),
+                                        StoreMonitor.SCAN_POLL_INTERVAL,
+                                        store::scanIfDue),
                                 Worker.periodic(
                                         "preflight",
                                         name,

@@ -144,6 +144,7 @@ class SecondaryStoreIT {
 
             proxy.setBehavior(_ -> new FaultyProxy.Action.Hang());
             proxy.clearRequests();
+            cluster.scheduled().awaitArchived("before-the-stop");
             await().atMost(DEADLINE).until(() -> !proxy.requests().isEmpty());
             ScheduledCluster.signal(daemon.pid(), "TERM");
             assertThat(daemon.await().expect(0).err()).doesNotContain("did not stop in time");

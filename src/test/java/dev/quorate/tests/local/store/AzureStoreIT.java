@@ -24,6 +24,7 @@ import dev.quorate.backup.store.PutResult;
 import dev.quorate.backup.store.Sample;
 import dev.quorate.backup.store.StoreContract;
 import dev.quorate.backup.store.StoreProtection;
+import dev.quorate.backup.store.StoreRequests;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.StoreSettings.SavedVariables;
 import dev.quorate.manager.spec.value.AzureAddress;
@@ -340,6 +341,26 @@ class AzureStoreIT implements StoreContract {
             assertThat(failure.code()).isEqualTo(ErrorCode.STORE_DENIED);
             assertThat(failure.remedy().text()).contains("read, write, delete and list");
         }
+    }
+
+    @Test
+    void countsItsRequests() throws IOException {
+        try (BackupStore store = store()) {
+            assertThat(store.find(KEY)).isEmpty();
+            long listings = requests(StoreRequests.Kind.LIST);
+            long lookups = requests(StoreRequests.Kind.HEAD);
+
+            assertThat(store.list("")).isEmpty();
+            assertThat(store.find(KEY)).isEmpty();
+
+            assertThat(requests(StoreRequests.Kind.LIST)).isEqualTo(listings + 1);
+            assertThat(requests(StoreRequests.Kind.HEAD)).isEqualTo(lookups + 1);
+        }
+    }
+
+    private long requests(StoreRequests.Kind kind) {
+        return StoreRequests.totals()
+                .getOrDefault(new StoreRequests.Counter(address().toString(), kind), 0L);
     }
 
     @Test

@@ -2,9 +2,20 @@ package dev.quorate.tests.local.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.backup.format.StoredInput;
 import dev.quorate.backup.repository.HourlyHistory;
 import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.ObjectSource;
+import dev.quorate.backup.store.PutCondition;
+import dev.quorate.backup.store.S3Keys;
+import dev.quorate.backup.store.StoreRequests;
+import dev.quorate.backup.store.StoreRequests.Kind;
+import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.backup.store.TestStoreSettings;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.spec.value.S3Address;
+import dev.quorate.manager.spec.value.S3Options;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.support.FaultyProxy;
 import dev.quorate.tests.support.Quorate;
@@ -24,6 +35,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 
 /// Counts the S3 requests of commands on a repository of one day and of two weeks.
 @Timeout(600)
@@ -64,6 +78,55 @@ class RequestCountIT {
                 // A backup needs the most, because it checks the owner before each write.
                 assertThat(old.values()).allMatch(requests -> requests <= 28);
             }
+        }
+    }
+
+    @Test
+    void fetchesEachFooterOnceAndCountsEveryRequest(@TempDir Path root) throws Exception {
+        try (var server = S3Server.startWithoutSignatures(root.resolve("s3"));
+                var proxy = FaultyProxy.inFrontOf(server.endpoint())) {
+            server.createBucket("counted");
+            var options =
+                    new S3Options(
+                            Optional.of(proxy.endpoint()),
+                            Optional.empty(),
+                            true,
+                            Optional.empty());
+            var address = new S3Address("counted", "", options);
+            var settings =
+                    TestStoreSettings.withKeys(StoreSettings.DEFAULT, new S3Keys("any", "any"));
+            var key = new ObjectKey("prod/log/b");
+            try (var store = Stores.open(address, settings)) {
+                for (String name : List.of("a", "b", "c")) {
+                    store.put(
+                            new ObjectKey("prod/log/" + name),
+                            ObjectSource.of(new byte[100]),
+                            PutCondition.ALWAYS);
+                }
+                int before = proxy.requests().size();
+                assertThat(StoredInput.read(store, key, 90, 10)).hasSize(10);
+                assertThat(proxy.requests()).hasSize(before + 1);
+
+                assertThat(store.listAfter("prod/log/", key)).hasSize(1);
+                assertThat(proxy.requests().getLast().target()).contains("start-after=");
+                assertThat(store.list("prod/log/", 1)).hasSize(3);
+
+                var refused = new AtomicBoolean();
+                proxy.setBehavior(request ->
+                        refused.getAndSet(true)
+                                ? new FaultyProxy.Action.Forward(request)
+                                : new FaultyProxy.Action.Answer(503, "SlowDown"));
+                store.delete(key);
+            }
+
+            Map<StoreRequests.Counter, Long> totals = StoreRequests.totals();
+            Map<Kind, Long> counted =
+                    totals.keySet().stream()
+                            .filter(counter -> counter.store().equals("s3://counted"))
+                            .collect(Collectors.toMap(StoreRequests.Counter::kind, totals::get));
+            assertThat(counted)
+                    .isEqualTo(Map.of(Kind.PUT, 3L, Kind.GET, 1L, Kind.LIST, 5L, Kind.DELETE, 2L));
+            assertThat(proxy.requests()).hasSize(11);
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.quorate.backup.archiver;
 
 import dev.quorate.Backoff;
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -41,6 +42,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadLocalRandom;
 
 /// Continuously archives all changes of a cluster. It watches the whole key space, writes segments
 /// of complete revisions and uploads them.
@@ -141,7 +143,7 @@ public final class Archiver {
                 start(threads, sampler::runForSamples);
                 start(threads, sampler::runForUsers);
                 start(threads, this::fetchLeases);
-                start(threads, cleaner::run);
+                start(threads, this::runCleanups);
                 start(threads, this::runAudits);
                 archive();
                 spool.awaitBelow(0, DRAIN_MAX);
@@ -174,7 +176,22 @@ public final class Archiver {
     void audit() throws EtcdException, IOException, InterruptedException {
         var running = audit.orElseThrow();
         running.compareOwnSnapshots();
-        running.readStore();
+        var _ = running.readStore();
+    }
+
+    private void runCleanups() throws InterruptedException {
+        // Add jitter: the daemon starts all clusters at once, and each catalog needs memory.
+        long jitter = ThreadLocalRandom.current().nextLong(MergedSegmentCleaner.EVERY.toSeconds());
+        Deadline.pause(Duration.ofSeconds(jitter));
+        while (true) {
+            cleanUpIfUseful();
+            Deadline.pause(MergedSegmentCleaner.EVERY);
+        }
+    }
+
+    /// Runs one of the hourly cleanups.
+    void cleanUpIfUseful() throws InterruptedException {
+        cleaner.cleanUpIfUseful(progress.status().uploads().segments());
     }
 
     private void runAudits() throws InterruptedException {

@@ -1,11 +1,15 @@
 package dev.quorate.backup.archiver;
 
+import com.google.common.collect.EvictingQueue;
+
 import dev.quorate.Problem;
 import dev.quorate.Stopwatch;
 import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.RepositoryLayout.SegmentLocation;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.log.segment.LocalSegment;
+import dev.quorate.backup.log.segment.SegmentName;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.ArchiverStatus.State;
 import dev.quorate.backup.status.ArchiverStatus.Uploads;
@@ -15,18 +19,20 @@ import dev.quorate.manager.etcd.WatchClient.AuthState;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 
 /// Holds the state that the archiver's threads share, and derives the [ArchiverStatus] from it.
 final class ArchiverProgress {
     private static final int GAPS_MAX = 1000;
     private static final int SAMPLES_MAX = 32;
+    private static final int UPLOADS_MAX = 10_000;
 
     private final Spool spool;
 
@@ -66,8 +72,9 @@ final class ArchiverProgress {
     /// The last uploaded revision of each lineage.
     private final Map<LineageId, Long> published = new HashMap<>();
 
-    /// The names of the uploaded segments that may still be in the store.
-    private final Set<String> uploadedSegments = new HashSet<>();
+    /// The segments that were uploaded since the last audit. One that is dropped only makes the
+    /// audit read the catalogs.
+    private final Queue<SegmentLocation> uploadedSegments = EvictingQueue.create(UPLOADS_MAX);
 
     // Updated by the watch thread for every revision.
     private volatile long receivedRevision;
@@ -188,19 +195,22 @@ final class ArchiverProgress {
     synchronized void published(LocalSegment segment) {
         storeProblem = Optional.empty();
         uploads = uploads.and(segment);
-        uploadedSegments.add(segment.name().toString());
+        uploadedSegments.add(new SegmentLocation(segment.lineage(), segment.name()));
         published.merge(segment.lineage(), segment.last(), Math::max);
         if (lineage.equals(Optional.of(segment.lineage())) && pendingBase.isEmpty()) {
             archived(segment.last());
         }
     }
 
-    synchronized Set<String> uploadedSegments() {
-        return Set.copyOf(uploadedSegments);
-    }
-
-    synchronized void forgetSegments(Set<String> deleted) {
-        uploadedSegments.removeAll(deleted);
+    /// Returns the segments of a lineage that were uploaded since the last call.
+    synchronized Set<SegmentName> takeUploadedSegments(LineageId of) {
+        Set<SegmentName> names =
+                uploadedSegments.stream()
+                        .filter(place -> place.lineage().equals(of))
+                        .map(SegmentLocation::name)
+                        .collect(Collectors.toSet());
+        uploadedSegments.clear();
+        return names;
     }
 
     private void archived(long revision) {

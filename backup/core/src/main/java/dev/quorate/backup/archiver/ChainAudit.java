@@ -1,5 +1,6 @@
 package dev.quorate.backup.archiver;
 
+import dev.quorate.Backoff;
 import dev.quorate.Deadline;
 import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.format.Agreement;
@@ -22,15 +23,16 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 
 /// Compares a running chain with new snapshots and with the objects of other writers, and ends the
 /// chain if they differ. It needs neither an identity nor a download, and runs beside the watch.
 final class ChainAudit {
-    /// A fork takes up to two intervals to reach both daemons.
-    static final Duration STORE_INTERVAL = Duration.ofSeconds(40);
+    /// The interval after a start, a failure or news. A fork takes up to two to reach both daemons.
+    private static final Duration STORE_INTERVAL_MIN = Duration.ofSeconds(40);
+
+    /// Leaves time for the comparison, so that another writer is found within five minutes.
+    private static final Duration STORE_INTERVAL_MAX = Duration.ofSeconds(285);
 
     private final ArchiverSetup setup;
     private final ArchiverProgress progress;
@@ -43,7 +45,12 @@ final class ChainAudit {
     /// The stored states that the chain has not reached yet.
     private final List<RecordedState> ahead = new ArrayList<>();
 
-    private OptionalLong lastListing = OptionalLong.empty();
+    private final AuditListing listing;
+    private final Backoff storeIntervals = new Backoff(STORE_INTERVAL_MIN, STORE_INTERVAL_MAX);
+
+    /// Whether to read the catalogs even if the listing has nothing new.
+    private boolean catalogsDue = true;
+
     private Optional<LineageId> lastOwnLineage = Optional.empty();
     private Optional<BackupId> announced = Optional.empty();
     private Deadline storeDue = Deadline.EXPIRED;
@@ -65,6 +72,7 @@ final class ChainAudit {
         this.lineage = lineage;
         this.reported = reported;
         this.key = new DigestKey(setup.key());
+        this.listing = new AuditListing(setup, progress, lineage);
     }
 
     /// Returns why the chain must end, if it must.
@@ -78,12 +86,15 @@ final class ChainAudit {
         var ownLineage = setup.ledger().lastLineage();
         if (!ownLineage.equals(lastOwnLineage)) {
             lastOwnLineage = ownLineage;
-            lastListing = OptionalLong.empty();
+            catalogsDue = true;
             storeDue = Deadline.EXPIRED;
         }
         if (storeDue.expired()) {
-            storeDue = Deadline.after(STORE_INTERVAL, setup.clock());
-            readStore();
+            storeDue = Deadline.after(STORE_INTERVAL_MIN, setup.clock());
+            if (readStore() || followsMinority) {
+                storeIntervals.reset();
+            }
+            storeDue = new Deadline(storeDue.since(), storeIntervals.next());
         }
         compareOtherWriters();
     }
@@ -139,15 +150,18 @@ final class ChainAudit {
         comparedSnapshots.add(match);
     }
 
-    /// Reads the catalogs if the store has anything new, apart from this archiver's segments.
-    void readStore() throws EtcdException, IOException, InterruptedException {
+    /// Reads the catalogs if the store has anything new, apart from this manager's objects.
+    ///
+    /// @return whether it has
+    boolean readStore() throws EtcdException, IOException, InterruptedException {
         var member = progress.endpoint().orElseThrow();
         if (followsMinority && !setup.sources().inOrder().contains(member)) {
             end(new WatchOutcome.Contested("the other members are serving again", List.of()));
         }
-        var listing = OptionalLong.of(listingChecksum());
-        if (listing.equals(lastListing)) {
-            return;
+        AuditListing.Result listed = listing.list();
+        if (!listed.hasNews() && !catalogsDue) {
+            listing.compared(listed);
+            return false;
         }
         var listedAt = setup.clock().instant();
         var stored =
@@ -162,9 +176,10 @@ final class ChainAudit {
         long received = progress.receivedRevision();
         long current = setup.watchClient().revision(member, setup.settings().timeout()).revision();
         if (current < received) {
-            return;
+            return true;
         }
-        lastListing = listing;
+        listing.compared(listed);
+        catalogsDue = false;
         if (!setup.ledger()
                 .lineage(stored.lineages(), setup.lineage(), setup.incarnation())
                 .equals(lineage)) {
@@ -176,22 +191,7 @@ final class ChainAudit {
         endIfForked(HistoryEvidence.ofOtherWriters(lineage, stored.lineages(), received, results));
         ahead.clear();
         states.stream().filter(state -> state.revision() > received).forEach(ahead::add);
-    }
-
-    private long listingChecksum() throws IOException {
-        var unlisted = new HashSet<>(progress.uploadedSegments());
-        var sum = new AtomicLong();
-        setup.repository()
-                .forEachKey(
-                        lineage,
-                        object -> {
-                            var name = object.text().substring(object.text().lastIndexOf('/') + 1);
-                            if (!unlisted.remove(name)) {
-                                sum.addAndGet(object.text().hashCode());
-                            }
-                        });
-        progress.forgetSegments(unlisted);
-        return sum.get();
+        return true;
     }
 
     private void compareOtherWriters() {

@@ -1,6 +1,5 @@
 package dev.quorate.backup.archiver;
 
-import dev.quorate.Deadline;
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
 import dev.quorate.backup.format.UnreadableException;
@@ -18,19 +17,21 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 
 /// Deletes segments whose changes are also in a merged segment. A reader may still be using an
 /// older listing, so a segment is deleted only if it was already redundant in the previous pass.
 public final class MergedSegmentCleaner {
     private static final Logger LOG = LoggerFactory.getLogger(MergedSegmentCleaner.class);
-    public static final Duration EVERY = Duration.ofMinutes(30);
+    public static final Duration EVERY = Duration.ofHours(1);
 
     private final ChangeLog log;
     private final Gate gate;
     private final Path directory;
     private Set<Entry> before = Set.of();
+
+    /// The number of uploads before the last pass that succeeded.
+    private long uploadsSeen = -1;
 
     /// @param directory the scratch directory for downloaded segments
     public MergedSegmentCleaner(ChangeLog log, Gate gate, Path directory) {
@@ -39,17 +40,18 @@ public final class MergedSegmentCleaner {
         this.directory = directory;
     }
 
-    /// Runs until interrupted.
-    void run() throws InterruptedException {
-        // Add jitter: the daemon starts all clusters at once, and each catalog needs memory.
-        Deadline.pause(EVERY.multipliedBy(ThreadLocalRandom.current().nextInt(100)).dividedBy(100));
-        while (true) {
-            try {
-                cleanUp();
-            } catch (OperatorException | IOException refused) {
-                LOG.atDebug().setCause(refused).log("cannot delete the parts of merged segments");
-            }
-            Deadline.pause(EVERY);
+    /// Runs a pass, unless the last one left nothing to delete and no segment was uploaded since.
+    ///
+    /// @param uploads the number of segments that the archiver has uploaded
+    void cleanUpIfUseful(long uploads) throws InterruptedException {
+        if (uploads == uploadsSeen && before.isEmpty()) {
+            return;
+        }
+        try {
+            cleanUp();
+            uploadsSeen = uploads;
+        } catch (OperatorException | IOException refused) {
+            LOG.atDebug().setCause(refused).log("cannot delete the parts of merged segments");
         }
     }
 

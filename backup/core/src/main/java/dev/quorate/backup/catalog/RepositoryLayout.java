@@ -58,6 +58,18 @@ public record RepositoryLayout(String cluster) {
         return store.list(folder).filter(object -> hasOwnName(object.key()));
     }
 
+    /// Lists the segments of a lineage that begin at a revision or later.
+    public Stream<StoredObject> listSegmentsFrom(BackupStore store, LineageId lineage, long first)
+            throws IOException {
+        return store.listAfter(log(lineage), beforeSegments(lineage, first))
+                .filter(object -> hasOwnName(object.key()));
+    }
+
+    /// Returns a key that sorts just before the segments that begin at a revision.
+    private ObjectKey beforeSegments(LineageId lineage, long first) {
+        return key("log/%s/%020d".formatted(lineage, first));
+    }
+
     private boolean hasOwnName(ObjectKey key) {
         if (key.text().startsWith(log())) {
             return parseSegmentKey(key, log()).isPresent();

@@ -131,6 +131,7 @@ final class ArchiveCopy {
     /// Returns whether two sides of a fork may both have written some of these revisions.
     private boolean contested(SegmentLocation place) throws IOException {
         if (lineages == null) {
+            pass.requireListings();
             lineages =
                     Lineages.read(
                             pass.target,
@@ -219,6 +220,7 @@ final class ArchiveCopy {
             pass.requireUnencryptedAdmitted();
         }
         if (!continuesTarget(segment)) {
+            pass.requireListings();
             copyPredecessor(segment);
             explainStart(segment);
         }

@@ -35,7 +35,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
-import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /// Reads, writes and counts the objects of one run of [RepositoryCopy]. The source's listings are
 /// streamed, so that objects that an attacker adds there take no memory.
@@ -57,6 +57,9 @@ final class CopyPass {
 
     private static final class UnencryptedException extends IOException {}
 
+    /// Ends a run that copies only uploads, if those do not show what the target needs.
+    static final class ComparisonNeededException extends IOException {}
+
     final BackupStore source;
     final BackupStore target;
     final RepositoryLayout layout;
@@ -64,7 +67,10 @@ final class CopyPass {
     private final RepositoryCopy.Context context;
 
     /// The size of each object in the target.
-    private final NavigableMap<String, Long> present = new TreeMap<>();
+    private final NavigableMap<String, Long> present;
+
+    /// The only objects of the source to consider; null if this run lists the source.
+    private @Nullable List<StoredObject> uploads;
 
     private final List<String> examples = new ArrayList<>();
     private final Set<ObjectKey> unencrypted = new HashSet<>();
@@ -88,7 +94,8 @@ final class CopyPass {
         }
     }
 
-    CopyPass(RepositoryCopy copy, RepositoryCopy.Context context) {
+    CopyPass(RepositoryCopy copy, RepositoryCopy.Context context, CopyMemory memory) {
+        this.present = memory.present;
         this.source = copy.source();
         this.target = copy.target();
         this.layout = new RepositoryLayout(copy.cluster());
@@ -96,7 +103,27 @@ final class CopyPass {
         this.context = context;
     }
 
+    /// Makes this run consider only these objects of the source, and list neither store.
+    void limitTo(List<StoredObject> objects) {
+        uploads = objects;
+    }
+
+    /// Ends this run, unless it lists the source.
+    void requireListings() throws ComparisonNeededException {
+        if (uploads != null) {
+            throw new ComparisonNeededException();
+        }
+    }
+
+    private Stream<StoredObject> inSource(String folder) throws IOException {
+        if (uploads == null) {
+            return layout.list(source, folder);
+        }
+        return uploads.stream().filter(object -> object.key().text().startsWith(folder));
+    }
+
     void listTarget() throws IOException {
+        present.clear();
         try (var listed = layout.list(target, layout.cluster() + "/")) {
             listed.limit(TARGET_OBJECTS_MAX + 1L)
                     .forEach(at -> present.put(at.key().text(), at.bytes()));
@@ -124,7 +151,7 @@ final class CopyPass {
 
     /// Runs a step for each object in a folder of the source.
     void each(String folder, Step step) throws IOException, InterruptedException {
-        try (var listed = layout.list(source, folder)) {
+        try (var listed = inSource(folder)) {
             for (var object : (Iterable<StoredObject>) listed::iterator) {
                 attempt(object, step);
             }
@@ -133,6 +160,9 @@ final class CopyPass {
 
     /// Runs a step for one object, if the source has it.
     void one(ObjectKey key, Step step) throws IOException, InterruptedException {
+        if (uploads != null && uploads.stream().noneMatch(object -> object.key().equals(key))) {
+            return;
+        }
         var found = source.find(key);
         if (found.isPresent()) {
             attempt(found.get(), step);

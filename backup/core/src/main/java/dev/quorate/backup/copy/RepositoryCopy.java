@@ -52,7 +52,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Copies the objects of a repository that another store lacks. It keeps no state, so an
+/// Copies the objects of a repository that another store lacks. It stores no state, so an
 /// interrupted copy resumes when it is run again.
 ///
 /// The source is not trusted. An object is copied only if a trusted signature covers its content
@@ -106,10 +106,36 @@ public record RepositoryCopy(
     /// @throws OperatorException [Failure#REFUSED] if the target belongs to another cluster, or
     ///   must not receive the newest backup
     public Result run(Context context) throws IOException, InterruptedException {
-        var pass = new CopyPass(this, context);
-        var layout = pass.layout;
+        return run(context, CopyMemory.none());
+    }
+
+    /// Copies only the source's uploads since the last run, if the memory has them and they lead to
+    /// a complete copy. Otherwise, compares both stores.
+    public Result run(Context context, CopyMemory memory) throws IOException, InterruptedException {
+        Optional<List<StoredObject>> uploads = memory.begin();
         requireOwner();
+        if (uploads.isPresent()) {
+            var pass = new CopyPass(this, context, memory);
+            pass.limitTo(uploads.get());
+            try {
+                Result result = copy(pass, context);
+                if (result.rejected() == 0 && result.missing().isEmpty()) {
+                    memory.end(/* hasCompared= */ false);
+                    return result;
+                }
+            } catch (CopyPass.ComparisonNeededException _) {
+                // The comparison follows.
+            }
+        }
+        var pass = new CopyPass(this, context, memory);
         pass.listTarget();
+        Result result = copy(pass, context);
+        memory.end(/* hasCompared= */ true);
+        return result;
+    }
+
+    private Result copy(CopyPass pass, Context context) throws IOException, InterruptedException {
+        var layout = pass.layout;
         requireNoLostHistory(pass);
         requireNewestAdmitted(pass, context);
         var endorsements = new Endorsements(source, layout);

@@ -170,11 +170,16 @@ public final class EvidenceCollector {
         // A running archiver advances the watermark, which must not be ahead of the listing.
         Optional<ArchiveWatermark> watermark = ArchiveWatermark.read(ledger.state());
         LineageId lineage = situation.lineage();
+        long uploaded =
+                watermark
+                        .filter(mark -> mark.lineage().equals(lineage))
+                        .map(ArchiveWatermark::revision)
+                        .orElse(0L);
         long inStore;
         if (situation.watched()) {
             stored = Optional.empty();
             lineages = situation.lineages();
-            inStore = log.newest(lineage).map(Entry::last).orElse(0L);
+            inStore = log.newestAfter(lineage, uploaded).map(Entry::last).orElse(0L);
             backups = catalog();
         } else {
             var history =
@@ -189,12 +194,10 @@ public final class EvidenceCollector {
             backups = history.backups();
         }
 
-        long uploaded = 0;
         if (watermark.isPresent()) {
             ArchiveWatermark mark = watermark.get();
             ownStates.add(
                     RecordedState.ofArchive(mark.lineage(), mark.revision(), PublishedDigest.NONE));
-            uploaded = mark.lineage().equals(lineage) ? mark.revision() : 0;
         }
         archived = Math.max(uploaded, inStore);
         for (LineageId candidate : candidates()) {

@@ -33,6 +33,7 @@ import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.log.segment.LeaseGrant;
 import dev.quorate.backup.log.segment.LocalSegment;
 import dev.quorate.backup.log.segment.SegmentException;
+import dev.quorate.backup.log.segment.SegmentName;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ClusterData;
 import dev.quorate.backup.store.ObjectKey;
@@ -136,11 +137,20 @@ public final class ChangeLog {
     private record Listed(StoredObject object, RepositoryLayout.SegmentLocation place) {}
 
     private Stream<Listed> listed(String folder) throws IOException {
-        return layout.list(store, folder)
-                .flatMap(object ->
-                        RepositoryLayout.parseSegmentKey(object.key(), layout.log())
-                                .map(place -> new Listed(object, place))
-                                .stream());
+        return located(layout.list(store, folder));
+    }
+
+    private Stream<Listed> located(Stream<StoredObject> objects) {
+        return objects.flatMap(object ->
+                RepositoryLayout.parseSegmentKey(object.key(), layout.log())
+                        .map(place -> new Listed(object, place))
+                        .stream());
+    }
+
+    /// Lists the names of a lineage's segments that begin at a revision or later. Nothing has
+    /// checked them. The caller closes the stream.
+    public Stream<SegmentName> namesFrom(LineageId lineage, long first) throws IOException {
+        return located(layout.listSegmentsFrom(store, lineage, first)).map(at -> at.place().name());
     }
 
     /// Lists all segments and gaps, and reads the footer of each segment.
@@ -266,8 +276,19 @@ public final class ChangeLog {
     /// @param failIfUnreadable whether to fail rather than skip a segment that cannot be read,
     ///   since the failure may be temporary. Cold storage is not.
     public Optional<Entry> newest(LineageId lineage, boolean failIfUnreadable) throws IOException {
+        return newest(lineage, listed(layout.log(lineage)), failIfUnreadable);
+    }
+
+    /// Like [#newest(LineageId)], but lists only the segments that begin after a revision.
+    public Optional<Entry> newestAfter(LineageId lineage, long revision) throws IOException {
+        return newest(
+                lineage, located(layout.listSegmentsFrom(store, lineage, revision + 1)), false);
+    }
+
+    private Optional<Entry> newest(LineageId lineage, Stream<Listed> all, boolean failIfUnreadable)
+            throws IOException {
         List<Listed> listed;
-        try (var all = listed(layout.log(lineage))) {
+        try (all) {
             listed =
                     all.collect(
                             Comparators.greatest(

@@ -320,16 +320,15 @@ public final class BackupRepository {
         return SmallObject.publish(store, layout.choice(choice), SignedJson.write(choice, key));
     }
 
-    /// Passes the keys of all lineage records, and of one lineage's snapshots and segments.
-    public void forEachKey(LineageId lineage, Consumer<ObjectKey> visitor) throws IOException {
-        for (var folder :
-                List.of(
-                        layout.lineages(),
-                        layout.snapshots() + lineage + "/",
-                        layout.log(lineage))) {
-            try (var objects = layout.list(store, folder)) {
-                objects.map(StoredObject::key).forEach(visitor);
-            }
+    /// Passes the keys of all lineage records, and of the manifests of one lineage's snapshots.
+    public void forEachRecord(LineageId lineage, Consumer<ObjectKey> visitor) throws IOException {
+        try (var objects = layout.list(store, layout.lineages())) {
+            objects.map(StoredObject::key).forEach(visitor);
+        }
+        try (var objects = layout.list(store, layout.snapshots() + lineage + "/")) {
+            objects.map(StoredObject::key)
+                    .filter(key -> key.text().endsWith("/" + RepositoryLayout.MANIFEST))
+                    .forEach(visitor);
         }
     }
 

@@ -49,6 +49,7 @@ public final class FencedStore implements BackupStore {
     private final VerifyingKey key;
     private final boolean configured;
     private final EncryptionGate encryption;
+    private volatile Runnable afterUpload = () -> {};
     private volatile Optional<Documents> lastRead = Optional.empty();
     private volatile Optional<Compared> lastCompared = Optional.empty();
 
@@ -74,6 +75,10 @@ public final class FencedStore implements BackupStore {
         this.key = key;
         this.configured = configured;
         this.encryption = encryption;
+    }
+
+    public void afterEachUpload(Runnable action) {
+        afterUpload = action;
     }
 
     boolean configured() {
@@ -258,7 +263,7 @@ public final class FencedStore implements BackupStore {
         // The results of verifications and drills have no data.
         boolean isResult = object.text().startsWith(layout.verifications());
         if (isResult && condition == PutCondition.IF_ABSENT) {
-            return store.put(object, source, condition);
+            return upload(object, source, condition);
         }
 
         List<ObservedToken> stored = readClaim();
@@ -281,10 +286,17 @@ public final class FencedStore implements BackupStore {
         }
 
         PutResult result =
-                store.put(object, source, deposed.isEmpty() ? condition : PutCondition.IF_ABSENT);
+                upload(object, source, deposed.isEmpty() ? condition : PutCondition.IF_ABSENT);
         if (layout.hasSettings(object)) {
             lastRead = Optional.empty();
         }
+        return result;
+    }
+
+    private PutResult upload(ObjectKey object, ObjectSource source, PutCondition condition)
+            throws IOException, InterruptedException {
+        PutResult result = store.put(object, source, condition);
+        afterUpload.run();
         return result;
     }
 
@@ -332,6 +344,11 @@ public final class FencedStore implements BackupStore {
     @Override
     public Stream<StoredObject> list(String folder) throws IOException {
         return store.list(folder);
+    }
+
+    @Override
+    public Stream<StoredObject> listAfter(String folder, ObjectKey start) throws IOException {
+        return store.listAfter(folder, start);
     }
 
     @Override

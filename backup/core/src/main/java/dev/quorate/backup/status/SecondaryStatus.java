@@ -1,5 +1,6 @@
 package dev.quorate.backup.status;
 
+import dev.quorate.OperatorException;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.StateStore;
@@ -9,6 +10,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.UUID;
 
 /// The progress of the daemon's copy to a cluster's secondary store.
 ///
@@ -47,6 +49,30 @@ public record SecondaryStatus(
         private static StateRecord<Drills> file(StoredClusterState state) {
             return state.record("secondary-drills.json", Drills.class);
         }
+    }
+
+    /// @param id differs for each request
+    record ComparisonRequest(int format, String id) {
+        static StateRecord<ComparisonRequest> file(StoredClusterState state) {
+            return state.record("secondary-request.json", ComparisonRequest.class);
+        }
+    }
+
+    /// Asks the daemon to compare both stores, because a command has uploaded an object.
+    public static void requestComparison(StoredClusterState state) {
+        try {
+            ComparisonRequest.file(state)
+                    .write(
+                            new ComparisonRequest(1, UUID.randomUUID().toString()),
+                            StateStore.Durability.NONE);
+        } catch (IOException | OperatorException _) {
+            // The upload has succeeded, and the hourly comparison finds it.
+        }
+    }
+
+    /// Returns a value that changes with each [#requestComparison].
+    public static Optional<String> lastRequest(StoredClusterState state) throws IOException {
+        return ComparisonRequest.file(state).readIfValid().map(ComparisonRequest::id);
     }
 
     /// Returns the initial status if nothing is recorded for this store.

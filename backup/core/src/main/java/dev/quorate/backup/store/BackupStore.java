@@ -46,6 +46,12 @@ public interface BackupStore extends AutoCloseable {
         return list(folder);
     }
 
+    /// Lists the objects under `folder` whose keys sort after `start`, which need not exist. A
+    /// store that cannot begin a listing there reads and drops the earlier ones.
+    default Stream<StoredObject> listAfter(String folder, ObjectKey start) throws IOException {
+        return list(folder).filter(object -> object.key().compareTo(start) > 0);
+    }
+
     /// Lists the names of the top-level folders.
     default List<String> folders() throws IOException {
         try (var objects = list("")) {
@@ -67,9 +73,9 @@ public interface BackupStore extends AutoCloseable {
     /// Returns the capabilities detected during earlier writes, without contacting the store.
     StoreCapabilities capabilities();
 
-    /// Returns a lower bound on how far the local clock was ahead of the store's at first contact;
-    /// negative if it was behind. Empty before first contact, and if the store uses the local
-    /// clock.
+    /// Returns a lower bound on how far the local clock was ahead of the store's at first contact
+    /// or at the last [#find]; negative if it was behind. Empty before first contact, and if the
+    /// store uses the local clock.
     default Optional<Duration> clockAhead() {
         return Optional.empty();
     }

@@ -13,6 +13,11 @@ public interface StoreOpener {
         return open(address, StoreSettings.DEFAULT);
     }
 
+    /// Opens a store for the repository of a cluster in the state. A daemon keeps it open.
+    default BackupStore openFor(String cluster, StoreAddress address, StoreSettings settings) {
+        return open(address, settings);
+    }
+
     /// Returns an opener for a command that can do without the store. With the usual retries, a
     /// bucket that hangs would delay it by minutes each time it is opened. A directory delays it
     /// only once.

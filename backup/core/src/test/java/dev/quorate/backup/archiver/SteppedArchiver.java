@@ -57,6 +57,10 @@ public final class SteppedArchiver {
         archiver.cleanUp();
     }
 
+    public void cleanUpIfUseful() throws InterruptedException {
+        archiver.cleanUpIfUseful();
+    }
+
     public void stop() {
         archiver.stop();
     }

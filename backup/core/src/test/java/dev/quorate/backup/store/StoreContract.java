@@ -371,6 +371,15 @@ public interface StoreContract {
                 assertThat(objects.skip(1_040).findFirst().orElseThrow().key().text())
                         .isEqualTo(expected.get(1_040));
             }
+            try (var objects = store.listAfter("log/a/", new ObjectKey(expected.get(9)))) {
+                assertThat(objects.map(object -> object.key().text()))
+                        .isEqualTo(expected.subList(10, 1_050));
+            }
+            var absent = new ObjectKey("log/a/%020d".formatted(1_040));
+            try (var objects = store.listAfter("log/a/", absent)) {
+                assertThat(objects.map(object -> object.key().text()))
+                        .isEqualTo(expected.subList(1_040, 1_050));
+            }
         }
     }
 

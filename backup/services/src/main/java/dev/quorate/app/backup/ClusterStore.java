@@ -11,7 +11,9 @@ import dev.quorate.backup.repository.FencedStore;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.retention.RetentionPolicy;
 import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.KeptStore;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.SigningKey;
@@ -51,7 +53,7 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
         } else if (fromSpec) {
             settings = settings.fromSpecOf(cluster.name());
         }
-        BackupStore opened = stores.open(address, settings);
+        BackupStore opened = stores.openFor(cluster.name(), address, settings);
         boolean configured = fromSpec || address.equals(cluster.backupStore());
         var store =
                 new FencedStore(
@@ -61,6 +63,12 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
                         key,
                         configured,
                         EncryptionGate.of(address, opened, cluster));
+        if (configured
+                && !(opened instanceof KeptStore)
+                && cluster.spec().backup().secondary().isPresent()) {
+            // The daemon knows only its own uploads.
+            store.afterEachUpload(() -> SecondaryStatus.requestComparison(cluster.state()));
+        }
         return new ClusterStore(address, store, BackupRepository.of(store, address, cluster));
     }
 

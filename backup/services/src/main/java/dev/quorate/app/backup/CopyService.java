@@ -7,6 +7,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.copy.CopyMemory;
 import dev.quorate.backup.copy.RepositoryCopy;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.repository.BackupRepository;
@@ -96,7 +97,7 @@ public final class CopyService {
         var _ = scope.requireTrust();
         Stores.createDirectory(to);
         try (var _ = progress.resumable()) {
-            return copy(to, new HashMap<>(), () -> {}, progress);
+            return copy(to, new HashMap<>(), CopyMemory.none(), () -> {}, progress);
         }
     }
 
@@ -105,6 +106,7 @@ public final class CopyService {
     public Copied copy(
             StoreAddress to,
             Map<StoredObject, String> rejected,
+            CopyMemory memory,
             SnapshotUploader.Gate before,
             ProgressListener progress)
             throws IOException, InterruptedException {
@@ -122,7 +124,9 @@ public final class CopyService {
         }
         try (var target = open(to);
                 var transfer = progress.transfer()) {
-            requireReachable(target, to);
+            if (memory.isNew()) {
+                requireReachable(target, to);
+            }
             EncryptionGate encryption = encryptionGate(target, to);
             var done =
                     new RepositoryCopy(scope.store(), target, scope.name(), trusted)
@@ -138,7 +142,8 @@ public final class CopyService {
                                             before,
                                             encryption,
                                             transfer,
-                                            clock));
+                                            clock),
+                                    memory);
             if (done.unencrypted() > 0 && done.missing().isPresent()) {
                 throw encryption.refusal().withUnchanged("Only encrypted backups were copied.");
             }

@@ -206,11 +206,12 @@ public final class DaemonRunCommand extends BaseCommand {
         ClusterReconciler.Binaries binaries =
                 version -> services().ports().installer().binaries(version, progress);
         var metrics = new Metrics(BuildVersion.read(), services().clock());
+        var loops = services().forDaemon();
         var daemon =
                 new Daemon(
                         home,
                         binaries,
-                        services().jobs(binaries, identities),
+                        loops.jobs(binaries, identities),
                         metrics,
                         HttpListener.of(
                                 services(),
@@ -219,7 +220,7 @@ public final class DaemonRunCommand extends BaseCommand {
                                 loaded.listen(),
                                 loaded.certificate(),
                                 MonotonicClock.SYSTEM),
-                        services().ports());
+                        loops.ports());
         var hook = new Thread(() -> stop(daemon), "stop");
         Runtime.getRuntime().addShutdownHook(hook);
         try {

@@ -29,7 +29,7 @@ final class DemoDaemon implements AutoCloseable {
         // The demo prints its own summary instead of the daemon's log.
         System.setProperty("org.slf4j.simpleLogger.log.dev.quorate", "error");
         System.setProperty("org.slf4j.simpleLogger.log.org.quartz", "error");
-        var services = shell.services();
+        var services = shell.services().forDaemon();
 
         ClusterReconciler.Binaries binaries =
                 version -> services.ports().installer().binaries(version, terminal);

@@ -24,7 +24,7 @@ record BackupMetrics(ClusterSample sample, Series series) {
         stored.schedules().forEach(this::schedule);
         series.gauge(
                 "quorate_store_up",
-                "1 if the backup store is reachable; probed every 15 seconds",
+                "1 if the backup store is reachable; probed every 30 seconds",
                 stored.store().map(StoreProbeResult::reachable));
         series.gauge(
                 "quorate_store_clock_skew_seconds",

@@ -7,6 +7,7 @@ import dev.quorate.Problem;
 import dev.quorate.ProcessorTime;
 import dev.quorate.Stopwatch;
 import dev.quorate.Text;
+import dev.quorate.app.automation.StoreMonitor;
 import dev.quorate.app.automation.StoreProbeResult;
 import dev.quorate.app.status.ActiveConditions;
 import dev.quorate.app.status.FactReader;
@@ -63,7 +64,7 @@ public final class ClusterCollector implements ReconcileListener {
             Stream.of(ReconcileStatus.Kind.values()).map(ReconcileStatus.Kind::text).toList();
 
     /// Without a probe, an idle cluster would notice a store outage only at its next snapshot.
-    public static final Duration STORE_PROBE_INTERVAL = Duration.ofSeconds(15);
+    public static final Duration STORE_PROBE_INTERVAL = StoreMonitor.PROBE_INTERVAL;
 
     /// Each check of Quorate's permissions needs a TLS handshake, and may need a login.
     public static final Duration ACCESS_CHECK_INTERVAL = Duration.ofMinutes(1);

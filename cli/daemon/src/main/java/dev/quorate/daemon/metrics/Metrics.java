@@ -10,6 +10,7 @@ import dev.quorate.app.automation.RemoteProbes.Result;
 import dev.quorate.app.status.LiveStatus;
 import dev.quorate.app.status.ServiceStatus;
 import dev.quorate.backup.status.ArchiverStatus;
+import dev.quorate.backup.store.StoreRequests;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import io.prometheus.metrics.core.metrics.Histogram;
@@ -192,6 +193,15 @@ public final class Metrics implements LiveStatus.Probes {
                                 "Number of notifications that the channel has not accepted",
                                 queue.getValue());
             }
+        }
+        for (var requests : StoreRequests.totals().entrySet()) {
+            series.with("store", requests.getKey().store())
+                    .with("kind", requests.getKey().kind().text())
+                    .counter(
+                            "quorate_store_requests_total",
+                            "Requests of this daemon to a backup store (`list`, `get`, `head`,"
+                                    + " `put`, `delete`), including each page, part and retry",
+                            requests.getValue());
         }
         clusters.forEach((name, collector) -> {
             var sample = collector.sample(archives.apply(name));

@@ -1,13 +1,10 @@
 package dev.quorate.app.automation;
 
 import dev.quorate.Clock;
-import dev.quorate.ErrorCode;
 import dev.quorate.ErrorText;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
-import dev.quorate.Remedy;
-import dev.quorate.app.Errors;
 import dev.quorate.app.activity.BackupResultRecorder;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.ClusterStore;
@@ -25,7 +22,7 @@ import dev.quorate.backup.repository.Escrow;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.status.SpoolState;
-import dev.quorate.backup.status.StoreInventory;
+import dev.quorate.backup.store.KeptStores;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.apply.EndpointsHook;
 import dev.quorate.manager.apply.MemberPreflight;
@@ -54,8 +51,6 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -73,6 +68,7 @@ public final class AutomationService {
     private final Jobs jobs;
     private final ClusterConnector connector;
     private final StoreOpener stores;
+    private final KeptStores kept;
     private final EscrowService escrows;
     private final NodeFileSource nodeFiles;
     private final Function<BackupScope, CopyService> copies;
@@ -86,6 +82,7 @@ public final class AutomationService {
             Jobs jobs,
             ClusterConnector connector,
             StoreOpener stores,
+            KeptStores kept,
             EscrowService escrows,
             NodeFileSource nodeFiles,
             Function<BackupScope, CopyService> copies,
@@ -95,6 +92,7 @@ public final class AutomationService {
         this.jobs = jobs;
         this.connector = connector;
         this.stores = stores;
+        this.kept = kept;
         this.escrows = escrows;
         this.nodeFiles = nodeFiles;
         this.copies = copies;
@@ -143,7 +141,12 @@ public final class AutomationService {
 
     /// Returns the task that keeps a cluster's secondary store current.
     public SecondaryCopier secondaryCopier(StoredClusterState state) {
-        return new SecondaryCopier(this, directory, stores, copies, state);
+        return new SecondaryCopier(this, directory, stores, kept, copies, state);
+    }
+
+    /// Returns the checks of a cluster's backup store.
+    public StoreMonitor storeMonitor(StoredClusterState state) {
+        return new StoreMonitor(this, stores, kept, jobs, state);
     }
 
     /// Returns the task that saves the writes of a cluster's split brain.
@@ -363,35 +366,6 @@ public final class AutomationService {
         }
     }
 
-    /// Checks that the backup store is readable and that the repository belongs to this cluster.
-    public StoreProbeResult probeStore(StoredClusterState state) {
-        try (var cluster = open(state);
-                var store = ClusterStore.open(stores, cluster)) {
-            var _ = store.repository().settings(cluster).compareManager(List.of());
-            store.repository()
-                    .requireOwner(cluster.record().uid(), cluster.pki().signer().verifyingKey());
-            // The store compares with the system's clock, and the daemon may have been given
-            // another.
-            var offset =
-                    Duration.between(Instant.now(), clock().instant())
-                            .truncatedTo(ChronoUnit.SECONDS);
-            return new StoreProbeResult(
-                    Optional.empty(), store.store().clockAhead().map(offset::plus));
-        } catch (IOException | RuntimeException | Error e) {
-            LOG.atDebug().log("cannot reach the backup store of {}", state.name(), e);
-            var error = Errors.toOperatorException(e);
-            Optional<Remedy> remedy = Optional.empty();
-            if (error.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER) {
-                remedy = Optional.of(error.remedy());
-            }
-            return new StoreProbeResult(
-                    Optional.of(new Problem(error.problem())),
-                    Optional.empty(),
-                    remedy,
-                    error.code() == ErrorCode.STORE_UNREACHABLE);
-        }
-    }
-
     /// Keeps the preflight's result current. A cluster without quorum keeps its last result.
     public void checkReadiness(StoredClusterState state, Optional<ClusterView> view)
             throws InterruptedException {
@@ -402,32 +376,6 @@ public final class AutomationService {
             jobs.preflight().refresh(cluster);
         } catch (IOException | OperatorException e) {
             LOG.atDebug().log("cannot run the preflight of {}", state.name(), e);
-        }
-    }
-
-    /// Scans the repository if its newest backup has changed, or if no job has caused a scan for an
-    /// hour.
-    public void checkInventory(StoredClusterState state) throws InterruptedException {
-        try (var cluster = open(state);
-                var store = ClusterStore.open(stores, cluster)) {
-            var last =
-                    StoreInventory.read(state)
-                            .filter(each -> each.store().equals(store.address().id()));
-            boolean mayHaveEarlierBackups =
-                    switch (cluster) {
-                        case ManagedCluster _ -> false;
-                        // A new pod must list its backups even while etcd is down.
-                        case AdoptedCluster _ -> true;
-                    };
-            if (last.isEmpty()
-                    ? mayHaveEarlierBackups
-                    : Duration.between(last.get().at(), clock().instant()).abs().toHours() > 0
-                            || (last.get().loss().isEmpty()
-                                    && last.get().newestChanged(store.store()))) {
-                jobs.scan(cluster);
-            }
-        } catch (IOException | RuntimeException e) {
-            LOG.atDebug().log("cannot check the backup store of {}", state.name(), e);
         }
     }
 

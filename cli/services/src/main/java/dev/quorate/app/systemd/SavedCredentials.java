@@ -52,8 +52,16 @@ public final class SavedCredentials implements StoreOpener {
 
     @Override
     public BackupStore open(StoreAddress address, StoreSettings settings) {
-        return stores.open(
-                address, savedFor(address, settings).map(settings::withSaved).orElse(settings));
+        return stores.open(address, withSaved(address, settings));
+    }
+
+    @Override
+    public BackupStore openFor(String cluster, StoreAddress address, StoreSettings settings) {
+        return stores.openFor(cluster, address, withSaved(address, settings));
+    }
+
+    private StoreSettings withSaved(StoreAddress address, StoreSettings settings) {
+        return savedFor(address, settings).map(settings::withSaved).orElse(settings);
     }
 
     private Optional<SavedVariables> savedFor(StoreAddress address, StoreSettings settings) {

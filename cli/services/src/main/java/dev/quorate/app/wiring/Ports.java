@@ -9,6 +9,7 @@ import dev.quorate.app.backup.ClaimService;
 import dev.quorate.app.recovery.Installations;
 import dev.quorate.app.rescue.CopiedDataReader;
 import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.KeptStores;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.release.Machine;
@@ -58,6 +59,25 @@ public record Ports(
                 ProcessorTime.SYSTEM,
                 new EtcdChecks.OverNetwork(clock),
                 () -> new SecureRandom().nextLong());
+    }
+
+    /// Returns the ports of a daemon, which keeps its stores open.
+    Ports keepingStores() {
+        return new Ports(
+                connector,
+                state,
+                installations,
+                new KeptStores(stores, clock()),
+                installer,
+                restoreTool,
+                processor,
+                etcdChecks,
+                ids);
+    }
+
+    /// Returns the stores that a daemon keeps open. For a command, it has none and sees no upload.
+    KeptStores keptStores() {
+        return stores instanceof KeptStores kept ? kept : new KeptStores(stores, clock());
     }
 
     public Clock clock() {

@@ -131,17 +131,28 @@ public final class Services {
 
     /// @param variables the environment variables of the process
     public Services(Map<String, String> variables, Ports ports) {
-        this.variables = variables;
-        this.ports = ports;
-        this.commandTime = Stopwatch.start(ports.connector().clock());
-        this.clusters =
+        this(
+                variables,
+                ports,
                 new Clusters(
                         variables,
                         ports.state(),
                         ports.connector(),
                         ports.ids(),
-                        (url, environment) -> AgeCipher.of(url, environment));
+                        (url, environment) -> AgeCipher.of(url, environment)));
+    }
+
+    private Services(Map<String, String> variables, Ports ports, Clusters clusters) {
+        this.variables = variables;
+        this.ports = ports;
+        this.commandTime = Stopwatch.start(ports.connector().clock());
+        this.clusters = clusters;
         this.stores = SavedCredentials.on(machine(), ports.stores(), clusters);
+    }
+
+    /// Returns the services for a daemon's loops and jobs, which share their open stores.
+    public Services forDaemon() {
+        return new Services(variables, ports.keepingStores(), clusters);
     }
 
     public Ports ports() {
@@ -326,6 +337,7 @@ public final class Services {
                 jobs,
                 ports.connector(),
                 stores,
+                ports.keptStores(),
                 escrows(state),
                 nodeFiles(),
                 this::copies,

@@ -78,8 +78,8 @@ record AzureConnection(
     private static final Duration RETRY_PAUSE_FIRST = Duration.ofMillis(200);
     private static final Duration RETRY_PAUSE_MAX = Duration.ofSeconds(10);
 
-    /// The SDK cannot close a client, and each one caches its access token. The daemon opens its
-    /// store for every job, so the clients last as long as the process.
+    /// The SDK cannot close a client, and each one caches its access token. So the clients last as
+    /// long as the process.
     private static final Map<AzureConnection, BlobContainerClient> CLIENTS =
             new ConcurrentHashMap<>();
 
@@ -157,6 +157,7 @@ record AzureConnection(
                 new BlobServiceClientBuilder()
                         .serviceVersion(API_VERSION)
                         .retryOptions(retries)
+                        .addPolicy(new RequestCounter(address))
                         .httpClient(httpClient(address.serviceUrl()));
         BlobContainerClient client;
         try {

@@ -32,6 +32,7 @@ import dev.quorate.Waiting;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.azure.AzureFailures.Request;
+import dev.quorate.backup.store.remote.ServerClock;
 import dev.quorate.manager.spec.value.AzureAddress;
 
 import org.jspecify.annotations.Nullable;
@@ -102,6 +103,7 @@ final class AzureContainer {
     private final StoreSettings settings;
     private final Map<String, String> environment;
     private final String prefix;
+    private volatile Optional<Duration> clockAhead = Optional.empty();
 
     AzureContainer(AzureAddress address, StoreSettings settings, Map<String, String> environment) {
         this.address = address;
@@ -118,26 +120,42 @@ final class AzureContainer {
     /// may send it, and Azure has answered access tokens with 404. The next request reports a real
     /// fault.
     HttpHeaders accountHeaders() throws IOException {
-        return call(
-                Request.READ,
-                "",
-                0,
-                container -> {
-                    try {
-                        return container
-                                .getAccountInfoWithResponse(null, Context.NONE)
-                                .getHeaders();
-                    } catch (BlobStorageException failed) {
-                        if (failed.getStatusCode() / 100 != 4) {
-                            throw failed;
-                        }
-                        return failed.getResponse().getHeaders();
-                    }
-                });
+        Instant asked = Instant.now();
+        HttpHeaders headers =
+                call(
+                        Request.READ,
+                        "",
+                        0,
+                        container -> {
+                            try {
+                                return container
+                                        .getAccountInfoWithResponse(null, Context.NONE)
+                                        .getHeaders();
+                            } catch (BlobStorageException failed) {
+                                if (failed.getStatusCode() / 100 != 4) {
+                                    throw failed;
+                                }
+                                return failed.getResponse().getHeaders();
+                            }
+                        });
+        readClock(asked, headers);
+        return headers;
+    }
+
+    private void readClock(Instant asked, HttpHeaders headers) {
+        clockAhead =
+                Optional.ofNullable(headers.getValue(HttpHeaderName.DATE))
+                        .flatMap(ServerClock::parse)
+                        .map(theirs -> ServerClock.ahead(asked, Instant.now(), theirs));
+    }
+
+    Optional<Duration> clockAhead() {
+        return clockAhead;
     }
 
     /// Returns empty if the blob does not exist, and fails if its container does not.
     Optional<BlobProperties> properties(String name) throws IOException {
+        Instant asked = Instant.now();
         return call(
                 Request.READ,
                 name,
@@ -148,9 +166,11 @@ final class AzureContainer {
                                 blob(container, name)
                                         .getPropertiesWithResponse(null, null, Context.NONE);
                         requireFlatNamespace(found.getHeaders());
+                        readClock(asked, found.getHeaders());
                         return Optional.of(found.getValue());
                     } catch (BlobStorageException failed) {
                         requireCode(failed, BlobErrorCode.BLOB_NOT_FOUND);
+                        readClock(asked, failed.getResponse().getHeaders());
                         return Optional.empty();
                     }
                 });

@@ -1,7 +1,5 @@
 package dev.quorate.backup.store.azure;
 
-import com.azure.core.http.HttpHeaderName;
-import com.azure.core.http.HttpHeaders;
 import com.azure.storage.blob.models.BlobItem;
 
 import dev.quorate.backup.store.BackupStore;
@@ -18,7 +16,6 @@ import dev.quorate.backup.store.StoredObject;
 import dev.quorate.backup.store.azure.AzureContainer.Page;
 import dev.quorate.backup.store.azure.AzureContainer.Range;
 import dev.quorate.backup.store.azure.AzureContainer.Write;
-import dev.quorate.backup.store.remote.ServerClock;
 import dev.quorate.backup.store.remote.SortedListing;
 import dev.quorate.backup.store.remote.WriteCheck;
 import dev.quorate.io.DigestingOutput;
@@ -41,14 +38,15 @@ import java.util.stream.Stream;
 
 /// A backup store in a container of Azure Blob Storage. Each object is a block blob.
 final class AzureStore implements BackupStore {
-    private static final int PAGE_KEYS = 1000;
+    /// The most that Azure returns. Its API version has no start for a listing, so [#listAfter]
+    /// reads the whole folder, which is one page for the default recovery window.
+    private static final int PAGE_KEYS = 5000;
 
     private final AzureAddress address;
     private final StoreSettings settings;
     private final AzureContainer container;
 
     private volatile boolean accountChecked;
-    private volatile Optional<Duration> clockAhead = Optional.empty();
 
     /// @param environment the variables of this process
     AzureStore(AzureAddress address, StoreSettings settings, Map<String, String> environment) {
@@ -191,18 +189,12 @@ final class AzureStore implements BackupStore {
         container.delete(key.text());
     }
 
-    /// Checks the kind of the account once, and reads the server's clock.
+    /// Checks the kind of the account once.
     private void checkAccount() throws IOException {
         if (accountChecked) {
             return;
         }
-        Instant asked = Instant.now();
-        HttpHeaders headers = container.accountHeaders();
-        container.requireFlatNamespace(headers);
-        clockAhead =
-                Optional.ofNullable(headers.getValue(HttpHeaderName.DATE))
-                        .flatMap(ServerClock::parse)
-                        .map(theirs -> ServerClock.ahead(asked, Instant.now(), theirs));
+        container.requireFlatNamespace(container.accountHeaders());
         accountChecked = true;
     }
 
@@ -215,7 +207,7 @@ final class AzureStore implements BackupStore {
 
     @Override
     public Optional<Duration> clockAhead() {
-        return clockAhead;
+        return container.clockAhead();
     }
 
     /// Only Azure's management API shows versioning and immutability. The listing reports a store

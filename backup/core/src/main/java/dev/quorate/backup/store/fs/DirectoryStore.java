@@ -12,11 +12,14 @@ import dev.quorate.backup.store.PutResult;
 import dev.quorate.backup.store.PutResult.AlreadyExists;
 import dev.quorate.backup.store.PutResult.Stored;
 import dev.quorate.backup.store.StoreCapabilities;
+import dev.quorate.backup.store.StoreRequests;
+import dev.quorate.backup.store.StoreRequests.Kind;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -65,11 +68,16 @@ public final class DirectoryStore implements BackupStore {
     @Override
     public PutResult put(ObjectKey key, ObjectSource source, PutCondition condition)
             throws IOException, InterruptedException {
+        count(Kind.PUT);
         var _ = locate(key);
         try (var partial = nextPartial()) {
             var digest = partial.write(source, isRecord(key));
             return publish(partial, key, digest, condition);
         }
+    }
+
+    private void count(Kind kind) {
+        StoreRequests.count(new StoreAddress.Directory(root), kind);
     }
 
     private Path locate(ObjectKey key) throws IOException {
@@ -145,11 +153,13 @@ public final class DirectoryStore implements BackupStore {
 
     @Override
     public InputStream open(ObjectKey key, long offset) throws IOException {
+        count(Kind.GET);
         return calls.get(() -> openFile(key, offset));
     }
 
     @Override
     public DatedBytes readDated(ObjectKey key, long offset, int length) throws IOException {
+        count(Kind.GET);
         return calls.get(() -> {
             try (var file = OpenFile.open(files.locate(key))) {
                 return file.read(offset, length);
@@ -184,6 +194,7 @@ public final class DirectoryStore implements BackupStore {
 
     @Override
     public Stream<StoredObject> list(String folder) throws IOException {
+        count(Kind.LIST);
         calls.run(files::requireRoot);
         var start = folder.isEmpty() ? root : locate(KeyPrefix.key(folder));
         try {
@@ -200,6 +211,7 @@ public final class DirectoryStore implements BackupStore {
 
     @Override
     public Optional<StoredObject> find(ObjectKey key) throws IOException {
+        count(Kind.HEAD);
         return calls.get(() -> stat(key, files.locate(key)));
     }
 
@@ -222,7 +234,8 @@ public final class DirectoryStore implements BackupStore {
 
     @Override
     public void delete(ObjectKey key) throws IOException {
-        if (find(key).isEmpty()) {
+        count(Kind.DELETE);
+        if (calls.get(() -> stat(key, files.locate(key))).isEmpty()) {
             return;
         }
         var path = locate(key);

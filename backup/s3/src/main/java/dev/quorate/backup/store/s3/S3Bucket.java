@@ -85,8 +85,12 @@ final class S3Bucket implements AutoCloseable {
     }
 
     /// Lists one page of at most `keysMax` objects under a folder.
-    ListObjectsV2Response list(String folder, @Nullable String continuation, int keysMax)
+    ///
+    /// @param after the name after which the first page begins
+    ListObjectsV2Response list(
+            String folder, @Nullable String after, @Nullable String continuation, int keysMax)
             throws IOException {
+        String startAfter = after == null || continuation != null ? null : prefix + after;
         return call(
                 S3Operation.LIST,
                 folder,
@@ -94,6 +98,7 @@ final class S3Bucket implements AutoCloseable {
                         client.listObjectsV2(request ->
                                 request.bucket(bucket)
                                         .prefix(prefix + folder)
+                                        .startAfter(startAfter)
                                         .continuationToken(continuation)
                                         .maxKeys(keysMax)));
     }
@@ -391,6 +396,10 @@ final class S3Bucket implements AutoCloseable {
         } catch (SdkException e) {
             throw failures.of(e, operation, prefix + name);
         }
+    }
+
+    Optional<Duration> clockAhead() {
+        return connection.clockAhead();
     }
 
     Waiting waiting() {

@@ -66,6 +66,7 @@ final class S3Connection implements AutoCloseable {
     private final S3Settings settings;
     private final Region region;
     private final S3Failures failures;
+    private final RequestMeter meter;
     private final ProxyRoutes routes;
     private final ProxyRoutes stsRoutes;
     private final Queue<SdkAutoCloseable> opened = new ConcurrentLinkedQueue<>();
@@ -80,6 +81,7 @@ final class S3Connection implements AutoCloseable {
         // The SDK finds the endpoint itself, and must not see an invalid one.
         var _ = settings.endpoint();
         this.region = region(settings);
+        this.meter = new RequestMeter(address);
         var source = new S3Credentials(settings, this);
         this.credentials = new Lazy<>(source::open);
         String file =
@@ -141,6 +143,10 @@ final class S3Connection implements AutoCloseable {
         return failures;
     }
 
+    Optional<Duration> clockAhead() {
+        return meter.clockAhead();
+    }
+
     /// Opens a client for calls that respond promptly or transfer data continuously.
     S3Client open() {
         return client(settings.store().attemptTimeout());
@@ -170,7 +176,7 @@ final class S3Connection implements AutoCloseable {
                                         routes,
                                         socketTimeout,
                                         !settings.plaintext() || options.caFile().isPresent()))
-                        .overrideConfiguration(configuration());
+                        .overrideConfiguration(metered().build());
         Optional<URI> endpoint = settings.endpoint().map(url -> URI.create(url.value()));
         if (endpoint.isPresent() && !Urls.isStandard(Urls.host(endpoint.get()))) {
             connectTo(endpoint.get(), builder);
@@ -198,8 +204,11 @@ final class S3Connection implements AutoCloseable {
                         URI.create(
                                 server.toString()
                                         .replaceFirst("//[^:/]+", "//placeholder.invalid")))
-                .overrideConfiguration(
-                        configuration().toBuilder().addExecutionInterceptor(realHost).build());
+                .overrideConfiguration(metered().addExecutionInterceptor(realHost).build());
+    }
+
+    private ClientOverrideConfiguration.Builder metered() {
+        return configuration().toBuilder().addExecutionInterceptor(meter);
     }
 
     /// Opens an STS client with the proxies and CAs of the store.

@@ -23,25 +23,31 @@ final class S3Listing implements SortedListing.Pages<StoredObject> {
 
     private final S3Bucket bucket;
     private final String folder;
+    private final @Nullable String after;
     private final int pageKeys;
     private final Set<String> pageEnds = new HashSet<>();
     private @Nullable String continuation;
 
-    private S3Listing(S3Bucket bucket, String folder, int pageKeys) {
+    private S3Listing(S3Bucket bucket, String folder, @Nullable String after, int pageKeys) {
+        this.after = after;
         this.bucket = bucket;
         this.folder = folder;
         this.pageKeys = pageKeys;
     }
 
     /// Lists a folder without duplicates, which can occur if the bucket changes during the listing.
-    static Stream<StoredObject> open(S3Bucket bucket, String folder, int pageKeys)
+    ///
+    /// @param after the name after which to begin; null for the whole folder
+    static Stream<StoredObject> open(
+            S3Bucket bucket, String folder, @Nullable String after, int pageKeys)
             throws IOException {
-        return SortedListing.of(new S3Listing(bucket, folder, pageKeys), (first, _) -> first);
+        return SortedListing.of(
+                new S3Listing(bucket, folder, after, pageKeys), (first, _) -> first);
     }
 
     @Override
     public boolean fetch(BiConsumer<ObjectKey, StoredObject> entries) throws IOException {
-        ListObjectsV2Response page = bucket.list(folder, continuation, pageKeys);
+        ListObjectsV2Response page = bucket.list(folder, after, continuation, pageKeys);
         for (S3Object object : page.contents()) {
             ObjectKey.ofListed(bucket.relative(object.key()))
                     .ifPresent(key ->

@@ -14,18 +14,19 @@ import dev.quorate.backup.store.StoreCapabilities;
 import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.StoredObject;
-import dev.quorate.backup.store.remote.ServerClock;
 import dev.quorate.backup.store.remote.WriteCheck;
 import dev.quorate.io.DigestingOutput;
 import dev.quorate.manager.spec.value.S3Address;
+
+import org.jspecify.annotations.Nullable;
 
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -41,7 +42,6 @@ public final class S3Store implements BackupStore {
     private final ConditionalPutProbe probe;
     private final StaleUploads stale;
     private volatile boolean accessChecked;
-    private volatile Optional<Duration> clockAhead = Optional.empty();
 
     public S3Store(S3Address address, StoreSettings settings) {
         this.address = address;
@@ -121,19 +121,31 @@ public final class S3Store implements BackupStore {
     @Override
     public InputStream open(ObjectKey key, long offset) throws IOException {
         checkAccess();
-        if (offset > 0) {
-            // Servers return 416 for a read that starts at the end.
-            var bytes =
+        checkOffset(offset >= 0, offset, key);
+        try {
+            return S3Download.open(bucket, key.text(), null, offset, settings.attempts());
+        } catch (IOException | OperatorException failed) {
+            if (offset == 0 || !mayConcernRange(failed)) {
+                throw failed;
+            }
+            long bytes =
                     find(key)
                             .orElseThrow(() -> new NoSuchFileException(bucket.key(key.text())))
                             .bytes();
             if (offset == bytes) {
                 return InputStream.nullInputStream();
             }
-            checkOffset(offset <= bytes, offset, key);
+            checkOffset(offset < bytes, offset, key);
+            throw failed;
         }
-        checkOffset(offset >= 0, offset, key);
-        return S3Download.open(bucket, key.text(), null, offset, settings.attempts());
+    }
+
+    /// Servers return 416 for a read that starts at the end or after it, or another range.
+    private static boolean mayConcernRange(Exception failed) {
+        if (failed instanceof OperatorException) {
+            return failed.getCause() instanceof S3Exception answer && answer.statusCode() == 416;
+        }
+        return !(failed instanceof NoSuchFileException || failed instanceof InterruptedIOException);
     }
 
     @Override
@@ -159,10 +171,22 @@ public final class S3Store implements BackupStore {
 
     @Override
     public Stream<StoredObject> list(String folder, int pageKeys) throws IOException {
+        return list(folder, null, pageKeys);
+    }
+
+    @Override
+    public Stream<StoredObject> listAfter(String folder, ObjectKey start) throws IOException {
+        // A server may ignore the start.
+        return list(folder, start.text(), S3Listing.PAGE_KEYS)
+                .filter(object -> object.key().compareTo(start) > 0);
+    }
+
+    private Stream<StoredObject> list(String folder, @Nullable String after, int pageKeys)
+            throws IOException {
         if (!folder.isEmpty()) {
             KeyPrefix.key(folder);
         }
-        Stream<StoredObject> objects = S3Listing.open(bucket, folder, pageKeys);
+        Stream<StoredObject> objects = S3Listing.open(bucket, folder, after, pageKeys);
         accessChecked = true;
         return objects;
     }
@@ -184,7 +208,7 @@ public final class S3Store implements BackupStore {
             if (!(failed.getCause() instanceof S3Exception answer && answer.statusCode() == 400)) {
                 throw failed;
             }
-            return bucket.list(key.text(), null, 1).contents().stream()
+            return bucket.list(key.text(), null, null, 1).contents().stream()
                     .filter(listed -> listed.key().endsWith(key.text()))
                     .map(listed -> new StoredObject(key, listed.size(), listed.lastModified()))
                     .findFirst();
@@ -206,19 +230,14 @@ public final class S3Store implements BackupStore {
     /// wrong key or a missing bucket would look like a missing object.
     private void checkAccess() throws IOException {
         if (!accessChecked) {
-            var asked = Instant.now();
-            var answer = bucket.list("", null, 1).sdkHttpResponse();
-            clockAhead =
-                    answer.firstMatchingHeader("Date")
-                            .flatMap(ServerClock::parse)
-                            .map(theirs -> ServerClock.ahead(asked, Instant.now(), theirs));
+            var _ = bucket.list("", null, null, 1);
             accessChecked = true;
         }
     }
 
     @Override
     public Optional<Duration> clockAhead() {
-        return clockAhead;
+        return bucket.clockAhead();
     }
 
     @Override

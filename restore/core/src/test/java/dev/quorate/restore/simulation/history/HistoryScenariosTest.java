@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
@@ -318,6 +319,41 @@ class HistoryScenariosTest {
         assertLatestIsDataOf(
                 clone,
                 Restores.elsewhere(world, world.primary, clone.lineage().map(LineageId::text)));
+    }
+
+    /// Lets the daemon audit at its own intervals.
+    private void runDaemon(Node node, Duration time) throws Exception {
+        for (long second = 0; second < time.toSeconds(); second += 5) {
+            world.pass(Duration.ofSeconds(5));
+            node.daemon().orElseThrow().pollRevision();
+        }
+        node.archive();
+    }
+
+    private static void archiveOneByOne(Node node, int segments) throws Exception {
+        for (int i = 0; i < segments; i++) {
+            writeAndArchive(node, 1);
+        }
+    }
+
+    /// The clone only uploads, and never audits.
+    @Tag("slow")
+    @ParameterizedTest
+    @CsvSource({"100, PT5M", "420, PT65M"})
+    void findsAWriterThatIsBehindInALongArchive(int revisionsBehind, Duration within)
+            throws Exception {
+        archiveOneByOne(production, 430 - revisionsBehind);
+        var clone = production.copy(0);
+        clone.archive();
+        archiveOneByOne(production, revisionsBehind);
+        runDaemon(production, Duration.ofMinutes(10));
+        assertThat(production.lineage()).contains(original);
+
+        writeAndArchive(clone, 1);
+        runDaemon(production, within);
+
+        assertThat(production.lineage().orElseThrow()).isNotEqualTo(original);
+        assertThat(production.findings().branches()).hasSize(2);
     }
 
     @Test
