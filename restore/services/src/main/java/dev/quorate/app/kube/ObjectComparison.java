@@ -93,7 +93,7 @@ final class ObjectComparison {
     static ChangeAuthor owner(FieldDifference field, FieldOwners later) {
         // With the same owners on both sides, no change of other fields' owners is taken as
         // evidence.
-        return ChangeAuthor.ofUpdate(() -> later, later, List.of(field));
+        return ChangeAuthor.ofUpdate(later, later, List.of(field));
     }
 
     /// Tells the work of controllers from a change that was taken back, which also leaves the

@@ -14,7 +14,6 @@ import dev.quorate.restore.keys.KeyPosition;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -44,16 +43,16 @@ public record ObjectQuery(
         return new SelectionCheck(filter, decoder, sourceOptions);
     }
 
-    /// Returns the etcd keys of the selected objects.
+    /// Returns the etcd keys of the selected objects. Without a filter, these are all keys.
     public KeyFilter keys() {
-        // Most keys are ruled out by a comparison, which costs far less than parsing them.
-        byte[] ending = filter.name().getBytes(StandardCharsets.UTF_8);
-        return key -> endsWith(key, ending) && decoder.key(key).filter(filter::matches).isPresent();
-    }
-
-    private static boolean endsWith(byte[] key, byte[] ending) {
-        int start = key.length - ending.length;
-        return start >= 0 && Arrays.equals(key, start, key.length, ending, 0, ending.length);
+        if (filter.equals(ObjectFilter.allIn(""))) {
+            return KeyFilter.ALL;
+        }
+        // A search for these rules out most keys, and costs far less than parsing them.
+        String part = filter.name().isEmpty() ? filter.namespace() : filter.name();
+        return key ->
+                new String(key, StandardCharsets.UTF_8).contains(part)
+                        && decoder.key(key).filter(filter::matches).isPresent();
     }
 
     interface Visitor {
@@ -65,7 +64,10 @@ public record ObjectQuery(
         // Callers hold the keys of all objects, in which these parts repeat.
         var shared = new HashMap<String, String>();
         keys.forEachPosition((etcdKey, position) -> {
-            ResourceKey key = decoder.key(etcdKey).orElseThrow();
+            ResourceKey key = decoder.key(etcdKey).orElse(null);
+            if (key == null) {
+                return;
+            }
             visitor.visit(
                     new ResourceKey(
                             shared.computeIfAbsent(key.group(), same -> same),

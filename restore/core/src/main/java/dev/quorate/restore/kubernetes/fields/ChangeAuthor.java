@@ -6,7 +6,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 
 /// Says who made a change to an object. The object names only the field managers that own its
 /// values, so a deletion has no writer, and neither has a patch that only removes fields.
@@ -29,17 +28,21 @@ public record ChangeAuthor(Optional<String> writer, boolean controller) {
     /// @param differences those of the [ObjectDiff#content] of the two versions
     public static ChangeAuthor ofUpdate(
             JsonNode before, JsonNode after, List<FieldDifference> differences) {
-        return ofUpdate(() -> FieldOwners.of(before), FieldOwners.of(after), differences);
+        // The owners of the changed fields nearly always tell, and are a small part of all.
+        ChangeAuthor byValues =
+                of(ownersOfSetValues(FieldOwners.around(after, differences), differences));
+        if (byValues.writer().isPresent()) {
+            return byValues;
+        }
+        return ofUpdate(FieldOwners.of(before), FieldOwners.of(after), differences);
     }
 
-    /// @param earlier needed only if the owners of the new values name no writer
     public static ChangeAuthor ofUpdate(
-            Supplier<FieldOwners> earlier, FieldOwners after, List<FieldDifference> differences) {
+            FieldOwners before, FieldOwners after, List<FieldDifference> differences) {
         ChangeAuthor byValues = of(ownersOfSetValues(after, differences));
         if (byValues.writer().isPresent()) {
             return byValues;
         }
-        FieldOwners before = earlier.get();
         Set<FieldOwners.Owner> gained = after.gainedOver(before);
         Set<FieldOwners.Owner> lost = before.gainedOver(after);
         if (differences.isEmpty()

@@ -16,6 +16,7 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /// The owners of an object's fields, from its `managedFields`. Server-side apply refuses to change
@@ -42,6 +43,18 @@ public final class FieldOwners {
     private FieldOwners() {}
 
     public static FieldOwners of(JsonNode object) {
+        return of(object, _ -> true);
+    }
+
+    /// Returns the owners within the top-level fields that have differences. That is enough for
+    /// [#ownersOf] their paths.
+    static FieldOwners around(JsonNode object, List<FieldDifference> differences) {
+        var steps = new HashSet<String>();
+        differences.forEach(difference -> steps.add(step(difference.path().steps().getFirst())));
+        return of(object, steps::contains);
+    }
+
+    private static FieldOwners of(JsonNode object, Predicate<String> topLevel) {
         var owners = new FieldOwners();
         for (JsonNode entry : object.at("/metadata/managedFields")) {
             var owner =
@@ -51,21 +64,27 @@ public final class FieldOwners {
                             entry.path("apiVersion").asString(""),
                             entry.path("subresource").asString(""));
             owners.times.put(owner, entry.path("time"));
-            owners.add("", entry.path("fieldsV1"), owner);
+            owners.addParts("", entry.path("fieldsV1"), owner, topLevel);
         }
         return owners;
     }
 
     private void add(String path, JsonNode below, Owner owner) {
-        if (!path.isEmpty() && (below.isEmpty() || below.has("."))) {
+        if (below.isEmpty() || below.has(".")) {
             fields.computeIfAbsent(path, _ -> new LinkedHashSet<>()).add(owner);
         }
-        below.forEachEntry((step, next) -> {
-            if (step.startsWith("k:")) {
-                JsonNode key = itemKey(step);
-                add(path + step(FieldPath.Item.of(key, key.propertyNames())), next, owner);
-            } else if (!step.equals(".")) {
-                add(path + step + END, next, owner);
+        addParts(path, below, owner, _ -> true);
+    }
+
+    private void addParts(String path, JsonNode below, Owner owner, Predicate<String> wanted) {
+        below.forEachEntry((name, next) -> {
+            String step = name + END;
+            if (name.startsWith("k:")) {
+                JsonNode key = itemKey(name);
+                step = step(FieldPath.Item.of(key, key.propertyNames()));
+            }
+            if (!name.equals(".") && wanted.test(step)) {
+                add(path + step, next, owner);
             }
         });
     }

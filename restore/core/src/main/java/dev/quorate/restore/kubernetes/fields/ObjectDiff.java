@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Finds the fields in which versions of one object differ. The keys of its lists come from
@@ -33,15 +35,37 @@ public final class ObjectDiff {
                     "finalizers",
                     "ownerReferences");
 
+    private static final int UNLEARNED_MAX = 32;
+
+    private static final Pattern CUSTOM_VERSION =
+            Pattern.compile("[^/]*\\.[^/]*(?<!\\.k8s\\.io)/.*");
+
     /// The names of the properties that identify an item, for each list. Its path has only names.
     private final Map<List<String>, Set<String>> listKeys = new HashMap<>();
 
+    /// The `fieldsV1` whose keys are not in [#listKeys] yet. Most changes touch no list, and never
+    /// need them.
+    private final List<JsonNode> unlearned = new ArrayList<>();
+
     /// Learns the keys of lists from a version.
     public ObjectDiff withKeysOf(JsonNode object) {
-        for (JsonNode entry : object.at("/metadata/managedFields")) {
-            addKeys(List.of(), entry.path("fieldsV1"));
+        for (JsonNode entry : object.path("metadata").path("managedFields")) {
+            unlearned.add(entry.path("fieldsV1"));
+        }
+        if (unlearned.size() > UNLEARNED_MAX) {
+            learnKeys();
         }
         return this;
+    }
+
+    private void learnKeys() {
+        for (int i = 0; i < unlearned.size(); i++) {
+            // Consecutive versions mostly have the same owners.
+            if (unlearned.indexOf(unlearned.get(i)) == i) {
+                addKeys(List.of(), unlearned.get(i));
+            }
+        }
+        unlearned.clear();
     }
 
     private void addKeys(List<String> names, JsonNode fields) {
@@ -61,16 +85,29 @@ public final class ObjectDiff {
     /// Returns a copy with what clients write: without the status, and without the metadata of the
     /// server and of controllers.
     public static ObjectNode content(ObjectNode object) {
-        ObjectNode content = object.deepCopy();
-        content.remove("status");
-        if (content.path("metadata") instanceof ObjectNode metadata) {
-            metadata.remove(NOT_CONTENT);
-        }
+        return content(object, _ -> true);
+    }
+
+    /// @param wanted selects among the top-level fields
+    private static ObjectNode content(ObjectNode object, Predicate<String> wanted) {
+        ObjectNode content = object.objectNode();
+        object.forEachEntry((name, value) -> {
+            if (!name.equals("status") && wanted.test(name)) {
+                content.set(name, name.equals("metadata") ? ofClients(value) : value.deepCopy());
+            }
+        });
         // In a custom resource, null can be a value, such as one that turns off a chart's default.
-        if (!content.path("apiVersion").asString("").matches("[^/]*\\.[^/]*(?<!\\.k8s\\.io)/.*")) {
+        if (!CUSTOM_VERSION.matcher(object.path("apiVersion").asString("")).matches()) {
             removeNulls(content);
         }
         return content;
+    }
+
+    private static JsonNode ofClients(JsonNode metadata) {
+        if (metadata instanceof ObjectNode all) {
+            return all.objectNode().setAll(all).remove(NOT_CONTENT).deepCopy();
+        }
+        return metadata.deepCopy();
     }
 
     /// Versions of the API server differ in whether they write an unset time as null.
@@ -95,7 +132,14 @@ public final class ObjectDiff {
 
     /// Returns the differences in the [#content], and learns the keys of lists from both versions.
     public List<FieldDifference> inContent(ObjectNode before, ObjectNode after) {
-        return withKeysOf(before).withKeysOf(after).between(content(before), content(after));
+        // Copying the fields that are equal would take longer than comparing all of them.
+        var changed = new HashSet<>(before.propertyNames());
+        changed.addAll(after.propertyNames());
+        changed.removeIf(
+                name -> !name.equals("metadata") && before.path(name).equals(after.path(name)));
+        return withKeysOf(before)
+                .withKeysOf(after)
+                .between(content(before, changed::contains), content(after, changed::contains));
     }
 
     /// Returns the differences. An added or removed map is listed by its fields, and an item of a
@@ -111,8 +155,11 @@ public final class ObjectDiff {
         if (same(before, after)) {
             return;
         }
-        boolean hasParts = !before.isEmpty() || !after.isEmpty();
-        if (hasParts && isMapOrMissing(before) && isMapOrMissing(after)) {
+        if (before.isEmpty() && after.isEmpty()) {
+            found.add(new FieldDifference(path, before, after, false));
+            return;
+        }
+        if (isMapOrMissing(before) && isMapOrMissing(after)) {
             var names = new LinkedHashSet<>(before.propertyNames());
             names.addAll(after.propertyNames());
             for (String name : names) {
@@ -124,9 +171,10 @@ public final class ObjectDiff {
             }
             return;
         }
+        learnKeys();
         Optional<Map<String, FieldPath.Item>> earlier = items(path, before);
         Optional<Map<String, FieldPath.Item>> later = items(path, after);
-        if (hasParts && earlier.isPresent() && later.isPresent()) {
+        if (earlier.isPresent() && later.isPresent()) {
             compareItems(path, before, after, earlier.get(), later.get(), found);
         } else {
             found.add(new FieldDifference(path, before, after, false));
