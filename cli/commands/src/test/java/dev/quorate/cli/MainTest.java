@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -92,8 +93,7 @@ class MainTest {
                         .toList()) {
             var command = Main.commandLine(new Shell(directory).environment(), name.split(" ", -1));
             for (String word : name.split(" ", -1)) {
-                command = command.getSubcommands().get(word);
-                assertThat(command).as(name).isNotNull();
+                command = Objects.requireNonNull(command.getSubcommands().get(word), name);
             }
         }
     }

@@ -1,5 +1,6 @@
 package dev.quorate.backup.inspect;
 
+import dev.quorate.Interruption;
 import dev.quorate.OperatorException;
 import dev.quorate.TransferListener;
 import dev.quorate.backup.format.RevisionRange;
@@ -201,6 +202,8 @@ public record KeyHistory(
         private void flush(Instant notBefore, Instant notAfter) throws IOException {
             if (query.within(notBefore, notAfter)) {
                 for (var change : buffered) {
+                    // One revision can have millions of changes.
+                    Interruption.check();
                     visitor.change(change.at(notBefore, notAfter));
                 }
             }

@@ -33,7 +33,7 @@ final class JsonMetadata {
             int start = position + 1;
             String name = memberName(separator);
             if (name.equals("metadata")) {
-                copy(kind || metadata ? ',' : '{', start);
+                copy((kind || metadata) ? ',' : '{', start);
                 metadata = true;
                 if (!copyMetadata(fields)) {
                     return false;
@@ -41,7 +41,7 @@ final class JsonMetadata {
             } else if (name.isEmpty() || !skipValue()) {
                 return false;
             } else if (name.equals("kind")) {
-                copy(kind || metadata ? ',' : '{', start);
+                copy((kind || metadata) ? ',' : '{', start);
                 kind = true;
             }
             skipSpace();

@@ -273,7 +273,7 @@ final class ProtobufDecoder {
     /// Moves to the value of the next occurrence of a field. Returns false if there is none.
     private static boolean seek(CodedInputStream in, int number, int wireType) throws IOException {
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-            if (tag == (number << 3 | wireType)) {
+            if (tag == ((number << 3) | wireType)) {
                 return true;
             }
             skip(in, tag);

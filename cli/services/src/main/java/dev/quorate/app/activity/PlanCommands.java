@@ -5,11 +5,15 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.restore.revert.RevertWindow;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
 /// The commands that answer the questions of the plans outside the daemon. None changes anything.
 public final class PlanCommands {
+    /// An incident can begin before the minute of its spike, and end after it.
+    private static final Duration MARGIN = Duration.ofMinutes(10);
+
     private PlanCommands() {}
 
     public static Remedy at(String cluster, Instant time) {
@@ -20,11 +24,11 @@ public final class PlanCommands {
         return Subcommand.BACKUP_LOG
                 .on(cluster)
                 .with("--deleted", "")
-                .withAll(window(from, to))
+                .withAll(window(from.minus(MARGIN), to.plus(MARGIN)))
                 .or(
                         Subcommand.KUBE_DELETED
                                 .on(cluster)
-                                .with("--since", Text.exactTime(from))
+                                .with("--since", Text.exactTime(from.minus(MARGIN)))
                                 .comment("for Kubernetes objects"));
     }
 

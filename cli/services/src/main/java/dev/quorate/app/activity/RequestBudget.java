@@ -155,7 +155,7 @@ public final class RequestBudget {
             var exceeded =
                     new ExceededException(
                             ErrorCode.OUT_OF_MEMORY,
-                            "the daemon stopped this request to protect the archive: it would need more than %s of memory"
+                            "the daemon stopped this request to protect the archive: more than %s of its heap was in use"
                                     .formatted(Text.size(heap / 2)));
             running.forEach(each -> each.stop(exceeded));
         }
