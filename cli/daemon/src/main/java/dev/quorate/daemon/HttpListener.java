@@ -8,7 +8,6 @@ import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.app.access.Credentials;
 import dev.quorate.app.access.DashboardAddress;
-import dev.quorate.app.activity.RequestBudget;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.daemon.ListenAddress.At;
@@ -64,7 +63,7 @@ public final class HttpListener implements AutoCloseable {
             MonotonicClock clock) {
 
         var live = services.liveStatus(metrics);
-        var budget = new RequestBudget(RequestBudget.Times.DEFAULT);
+        var budget = services.requestBudget();
         var activity = services.activity(identities, budget);
         var api = new Api(services, live, activity);
         var pages = new Pages(live, activity, services.clock());

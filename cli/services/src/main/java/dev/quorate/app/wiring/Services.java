@@ -235,7 +235,12 @@ public final class Services {
     }
 
     public ActivityService activity(AgeIdentities identities) {
-        return activity(identities, new RequestBudget(RequestBudget.Times.DEFAULT));
+        return activity(identities, requestBudget());
+    }
+
+    /// Returns a new budget. A process needs only one for all its requests.
+    public RequestBudget requestBudget() {
+        return new RequestBudget(RequestBudget.Times.DEFAULT);
     }
 
     /// @param budget that of the server whose requests call the service
