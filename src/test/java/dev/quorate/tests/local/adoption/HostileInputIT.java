@@ -54,7 +54,7 @@ class HostileInputIT {
         long last = first;
         for (var metadata :
                 List.of(
-                        "'a': " + "[".repeat(497) + "]".repeat(497),
+                        "'labels': " + "[".repeat(497) + "]".repeat(497),
                         "'a': " + "[".repeat(290) + "]".repeat(290),
                         "'deletionTimestamp': '2026-01-02T03:04:05Z', 'deletionGracePeriodSeconds':"
                                 + " 4000000000000000000")) {
