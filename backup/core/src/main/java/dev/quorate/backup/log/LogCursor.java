@@ -26,17 +26,18 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.stream.Stream;
 
 /// Reads the archive across segments and returns each revision once, in order, even if segments
 /// overlap. Each segment is downloaded and checked before any of its events are returned, and must
 /// continue the hash chain read so far.
 public final class LogCursor implements AutoCloseable {
+    /// Hides the latency of a store, which exceeds the time to read a small segment.
+    private static final int AHEAD_MAX = 8;
+
     private final SegmentFetcher fetcher;
     private final LogCatalog catalog;
 
@@ -234,13 +235,17 @@ public final class LogCursor implements AutoCloseable {
                                 .thenComparingLong(Entry::last));
     }
 
-    /// Returns the segments that [#next] will choose if none is damaged, as far as each begins
-    /// where the one before it ends.
-    private Iterator<Entry> expectedAfter(Entry opened) {
+    /// Returns the first segments that [#next] will choose if none is damaged, as far as each
+    /// begins where the one before it ends.
+    private List<Entry> expectedAfter(Entry opened) {
         PeekingIterator<Entry> later = Iterators.peekingIterator(ahead.iterator());
-        return Stream.iterate(opened, Objects::nonNull, previous -> successor(previous, later))
-                .skip(1)
-                .iterator();
+        var expected = new ArrayList<Entry>();
+        Entry next = successor(opened, later);
+        while (next != null && expected.size() < AHEAD_MAX) {
+            expected.add(next);
+            next = successor(next, later);
+        }
+        return expected;
     }
 
     private @Nullable Entry successor(Entry previous, PeekingIterator<Entry> later) {

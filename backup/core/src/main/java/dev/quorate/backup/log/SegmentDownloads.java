@@ -14,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -25,9 +24,6 @@ import java.util.Set;
 ///
 /// A segment that has been read goes to the [SegmentReuse].
 final class SegmentDownloads implements Closeable {
-    /// Hides the latency of a store, which exceeds the time to read a small segment.
-    private static final int AHEAD_MAX = 8;
-
     private static final long AHEAD_BYTES_MAX = 16 << 20;
 
     private final SegmentFetcher fetcher;
@@ -52,11 +48,13 @@ final class SegmentDownloads implements Closeable {
 
     /// Starts to download the first of the segments that will probably be read next. A failure is
     /// reported only if that segment is read.
-    void fetchAhead(Iterator<Entry> expected) throws IOException {
+    void fetchAhead(List<Entry> expected) throws IOException {
         var wanted = new HashSet<Entry>();
         long bytes = 0;
-        while (wanted.size() < AHEAD_MAX && bytes < AHEAD_BYTES_MAX && expected.hasNext()) {
-            Entry entry = expected.next();
+        for (Entry entry : expected) {
+            if (bytes >= AHEAD_BYTES_MAX) {
+                break;
+            }
             wanted.add(entry);
             bytes += entry.segment().objectBytes();
             if (!pending.containsKey(entry) && !fetcher.reuse().has(entry.key())) {

@@ -66,6 +66,7 @@ final class ObjectComparison {
     }
 
     /// A caller that has asked for the fields often asks for the author of the same write next.
+    @SuppressWarnings("ReferenceEquality") // Comparing the content is the work to be saved.
     private List<FieldDifference> content(ObjectNode before, ObjectNode after) {
         if (last == null || last.before() != before || last.after() != after) {
             last = new Compared(before, after, diff.inContent(before, after));

@@ -15,6 +15,7 @@ public final class EncodedKeyValue {
     private int length;
     private boolean parsed;
 
+    @SuppressWarnings("ReferenceEquality") // The fields refer to one array, whatever it holds.
     public void moveTo(byte[] buffer, int start, int bytes) {
         if (buffer != array) {
             array = buffer;
