@@ -1,7 +1,6 @@
 package dev.quorate.tests.local.adoption;
 
 import static dev.quorate.tests.local.adoption.AdoptedEtcd.await;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.simulation.RemedyJson;
@@ -54,7 +53,7 @@ class HostileInputIT {
         long last = first;
         for (var metadata :
                 List.of(
-                        "'labels': " + "[".repeat(497) + "]".repeat(497),
+                        "'a': " + "[".repeat(497) + "]".repeat(497),
                         "'a': " + "[".repeat(290) + "]".repeat(290),
                         "'deletionTimestamp': '2026-01-02T03:04:05Z', 'deletionGracePeriodSeconds':"
                                 + " 4000000000000000000")) {

@@ -21,14 +21,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 
 /// Reads the Kubernetes objects at one point, without an API server. An unreadable value becomes a
 /// warning and does not affect other objects.
 public final class ObjectService {
-    private static final Set<String> LISTED_FIELDS =
-            Set.of("labels", "creationTimestamp", "deletionTimestamp");
-
     private final ObjectQuery query;
 
     private record Found(ResourceKey key, KeyPosition position) {}
@@ -47,8 +43,8 @@ public final class ObjectService {
             ResourceKey key = found.key();
             BackupKey stored = found.position().read();
             try {
-                var object =
-                        query.decoder().decodeMetadata(stored.key(), stored.value(), LISTED_FIELDS);
+                // The metadata would do, but a drill relies on this list to name malformed objects.
+                var object = query.decoder().decode(stored.key(), stored.value());
                 ObjectGuard.call(() -> listed(key, stored, object, labels)).ifPresent(items::add);
             } catch (UnreadableValueException unreadable) {
                 warnings.add(unreadable.warning(key));
