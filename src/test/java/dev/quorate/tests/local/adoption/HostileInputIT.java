@@ -1,6 +1,7 @@
 package dev.quorate.tests.local.adoption;
 
 import static dev.quorate.tests.local.adoption.AdoptedEtcd.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.simulation.RemedyJson;

@@ -78,7 +78,7 @@ class LargeDeletionIT {
                             "out of memory",
                             "Nothing was changed.",
                             "QUORATE_JAVA_OPTS='-XX:TieredStopAtLevel=1 -Xmx1g' quorate kube"
-                                + " deleted -c shop");
+                                    + " deleted -c shop");
 
             etcd.put("/later", new byte[0]);
             awaitArchived(api, daemon);

@@ -18,6 +18,8 @@ import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +41,7 @@ public final class WrittenRepository implements AutoCloseable {
     private final Map<String, Live> live = new HashMap<>();
     private final List<HashKvSample> samples = new ArrayList<>();
     private LogPosition archived = LogPosition.start(GoldenBackup.LINEAGE, 1);
-    private ActiveSegment tail;
+    private @Nullable ActiveSegment tail;
     private Path snapshot;
     private long revision = 1;
     private boolean inRevision;
@@ -68,24 +70,24 @@ public final class WrittenRepository implements AutoCloseable {
 
     /// Adds a put to the next revision.
     public WrittenRepository put(String name, String value) throws IOException {
-        begin();
+        ActiveSegment open = begin();
         Live before = live.getOrDefault(name, new Live(revision, 0));
         var now = new Live(before.created(), before.version() + 1);
         live.put(name, now);
-        tail.event(
+        open.event(
                 false,
                 SnapshotBuilder.keyValue(name, now.created(), revision, now.version(), value, 0));
         return this;
     }
 
     public WrittenRepository delete(String name) throws IOException {
-        begin();
         live.remove(name);
-        tail.event(true, SnapshotBuilder.keyValue(name, 0, revision, 0, "", 0));
+        ActiveSegment open = begin();
+        open.event(true, SnapshotBuilder.keyValue(name, 0, revision, 0, "", 0));
         return this;
     }
 
-    private void begin() throws IOException {
+    private ActiveSegment begin() throws IOException {
         if (tail == null) {
             tail = ActiveSegment.open(work.resolve("tail"), archived);
         }
@@ -93,12 +95,13 @@ public final class WrittenRepository implements AutoCloseable {
             tail.begin(++revision);
             inRevision = true;
         }
+        return tail;
     }
 
     /// Ends the revision, and returns its number.
     public long commit() throws IOException {
         if (inRevision) {
-            tail.end(timeOf(revision).minusMillis(5), timeOf(revision));
+            begin().end(timeOf(revision).minusMillis(5), timeOf(revision));
             inRevision = false;
         }
         return revision;

@@ -43,13 +43,16 @@ public final class KeyEventFile implements Closeable {
                         .putLong(change.valueBytes())
                         .putLong(change.createRevision())
                         .putLong(change.version())
-                        .putLong(change.lease())
-                        .putLong(change.notBefore().getEpochSecond())
-                        .putInt(change.notBefore().getNano())
-                        .putLong(change.notAfter().getEpochSecond())
-                        .putInt(change.notAfter().getNano())
-                        .put((byte) (change.timed() ? 1 : 0));
+                        .putLong(change.lease());
+        put(out, change.notBefore());
+        put(out, change.notAfter());
+        out.put((byte) (change.timed() ? 1 : 0));
         return file.add(out.array());
+    }
+
+    private static void put(ByteBuffer out, Instant time) {
+        long seconds = time.getEpochSecond();
+        out.putLong(seconds).putInt(time.getNano());
     }
 
     public KeyEvent read(long position) throws IOException {

@@ -153,8 +153,10 @@ final class ObjectWrites implements HistoryVisitor, Closeable {
                 if (earlier.isEmpty()) {
                     return Optional.of(version(event, ChangeAuthor.UNKNOWN, null));
                 }
-                boolean decoded = known != null && known.stored().equals(earlier.get());
-                return describeUpdate(event, decoded ? known : decode(earlier.get()), after);
+                if (known != null && known.stored().equals(earlier.get())) {
+                    return describeUpdate(event, known, after);
+                }
+                return describeUpdate(event, decode(earlier.get()), after);
             } catch (UnreadableValueException unreadable) {
                 warnings.add(unreadable.warning(key));
                 return Optional.of(version(event, ChangeAuthor.UNKNOWN, null));
