@@ -1,7 +1,5 @@
 package dev.quorate.backup.archiver;
 
-import dev.quorate.Backoff;
-import dev.quorate.Deadline;
 import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.BackupId;
@@ -16,7 +14,6 @@ import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.manager.etcd.EtcdException;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -28,12 +25,6 @@ import java.util.Set;
 /// Compares a running chain with new snapshots and with the objects of other writers, and ends the
 /// chain if they differ. It needs neither an identity nor a download, and runs beside the watch.
 final class ChainAudit {
-    /// The interval after a start, a failure or news. A fork takes up to two to reach both daemons.
-    private static final Duration STORE_INTERVAL_MIN = Duration.ofSeconds(40);
-
-    /// Leaves time for the comparison, so that another writer is found within five minutes.
-    private static final Duration STORE_INTERVAL_MAX = Duration.ofSeconds(285);
-
     private final ArchiverSetup setup;
     private final ArchiverProgress progress;
     private final ChainDigests digests;
@@ -46,14 +37,13 @@ final class ChainAudit {
     private final List<RecordedState> ahead = new ArrayList<>();
 
     private final AuditListing listing;
-    private final Backoff storeIntervals = new Backoff(STORE_INTERVAL_MIN, STORE_INTERVAL_MAX);
+    private final AuditSchedule schedule;
 
     /// Whether to read the catalogs even if the listing has nothing new.
     private boolean catalogsDue = true;
 
     private Optional<LineageId> lastOwnLineage = Optional.empty();
     private Optional<BackupId> announced = Optional.empty();
-    private Deadline storeDue = Deadline.EXPIRED;
     private boolean followsMinority;
     private long lastMatch;
     private volatile Optional<WatchOutcome> outcome = Optional.empty();
@@ -73,6 +63,7 @@ final class ChainAudit {
         this.reported = reported;
         this.key = new DigestKey(setup.key());
         this.listing = new AuditListing(setup, progress, lineage);
+        this.schedule = new AuditSchedule(setup.clock());
     }
 
     /// Returns why the chain must end, if it must.
@@ -87,14 +78,11 @@ final class ChainAudit {
         if (!ownLineage.equals(lastOwnLineage)) {
             lastOwnLineage = ownLineage;
             catalogsDue = true;
-            storeDue = Deadline.EXPIRED;
+            schedule.makeDue();
         }
-        if (storeDue.expired()) {
-            storeDue = Deadline.after(STORE_INTERVAL_MIN, setup.clock());
-            if (readStore() || followsMinority) {
-                storeIntervals.reset();
-            }
-            storeDue = new Deadline(storeDue.since(), storeIntervals.next());
+        if (schedule.isDue(progress.receivedRevision())) {
+            schedule.started(progress.receivedRevision());
+            schedule.succeeded(readStore() || followsMinority);
         }
         compareOtherWriters();
     }

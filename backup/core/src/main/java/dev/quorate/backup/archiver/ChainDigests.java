@@ -21,7 +21,7 @@ import java.util.TreeMap;
 /// the watch thread changes it.
 final class ChainDigests implements AutoCloseable {
     /// About a minute of a very busy cluster, in 2 MiB.
-    private static final int REMEMBERED_REVISIONS = 1 << 18;
+    static final int REMEMBERED_REVISIONS = 1 << 18;
 
     private static final int BLOCK_REVISIONS = 1 << 10;
 

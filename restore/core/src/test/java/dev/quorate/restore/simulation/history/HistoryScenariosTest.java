@@ -356,6 +356,22 @@ class HistoryScenariosTest {
         assertThat(production.findings().branches()).hasSize(2);
     }
 
+    @Tag("slow")
+    @Test
+    void findsADaemonThatIsFarBehindWithinFiveMinutes() throws Exception {
+        archiveOneByOne(production, 10);
+        var clone = production.copy(0);
+        clone.archive();
+        archiveOneByOne(production, 520);
+        runDaemon(production, Duration.ofMinutes(10));
+
+        writeAndArchive(clone, 1);
+        runDaemon(clone, Duration.ofSeconds(5));
+        runDaemon(production, Duration.ofSeconds(295));
+
+        assertThat(production.findings().branches()).hasSize(2);
+    }
+
     @Test
     void recognizesACloneThatTakesItselfForARollback() throws Exception {
         writeAndArchive(production, 6);
