@@ -8,7 +8,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// What one run of [RepositoryCopy] leaves to the next, so that the next need not list either
+/// Holds what one run of [RepositoryCopy] leaves to the next, so that the next need not list either
 /// store: the target's objects, and the uploads to the source. The first run with a new memory
 /// compares both stores, and so does the run after a failure.
 public final class CopyMemory {

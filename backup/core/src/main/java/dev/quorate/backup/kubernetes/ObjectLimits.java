@@ -6,7 +6,7 @@ import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.exc.StreamConstraintsException;
 
 /// The limits of nesting and size of one decoded object. They bound the memory that a value can
-/// take, whoever wrote it. An object beyond them may be valid, so its report names the limit.
+/// take, for any writer. An object beyond them may be valid, so its report names the limit.
 final class ObjectLimits {
     /// Jackson writes at most 500 levels, and a report adds its own around an object.
     static final int DEPTH_MAX = 300;

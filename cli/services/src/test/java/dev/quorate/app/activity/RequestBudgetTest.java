@@ -97,7 +97,7 @@ class RequestBudgetTest {
     }
 
     @Test
-    void refusesAtTheTimeLimitAndKeepsInterruptingWorkThatGoesOn() throws Exception {
+    void refusesAtTheTimeLimitAndKeepsInterruptingWorkThatContinues() throws Exception {
         budget = new RequestBudget(new Times(LONG, Duration.ZERO, LONG));
         var interrupts = new CountDownLatch(3);
         Callable<String> stubborn =

@@ -87,7 +87,7 @@ public record LogSearch(Reading reading) {
     record KeyChanges(Optional<RevisionTime> lastDeletion, long lastPut) {}
 
     /// Searches segments until one has a deletion of the key. Most deletions are recent, so it
-    /// reads further ahead only as the search goes on.
+    /// reads further ahead only as the search continues.
     KeyChanges lastChangesOf(byte[] key, List<Entry> newestFirst, Instant time)
             throws IOException, InterruptedException {
         var reads = new ArrayDeque<BackgroundTask<KeyChanges>>();

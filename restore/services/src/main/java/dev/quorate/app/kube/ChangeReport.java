@@ -10,8 +10,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// What follows the changes to Kubernetes objects between two points, or in the history of one
-/// object.
+/// The part of a report that follows the changes to Kubernetes objects, between two points or in
+/// the history of one object.
 ///
 /// @param controllerChanges the number of changes that are left out as the work of controllers
 /// @param warnings the values that are unreadable or have unknown fields, and the gaps in the

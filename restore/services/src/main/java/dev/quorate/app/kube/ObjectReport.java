@@ -7,7 +7,7 @@ import dev.quorate.backup.kubernetes.ResourceKey;
 import java.util.List;
 import java.util.Optional;
 
-/// What follows the Kubernetes objects that were read from backups.
+/// The part of a report that follows the Kubernetes objects that were read from backups.
 ///
 /// @param warnings the values that are unreadable or have unknown fields
 public record ObjectReport(List<String> warnings) {
