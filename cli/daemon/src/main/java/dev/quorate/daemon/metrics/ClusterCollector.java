@@ -80,7 +80,7 @@ public final class ClusterCollector implements ReconcileListener {
 
     /// A probe that hangs reports nothing, so a result counts as unreachable once the next is well
     /// overdue.
-    private static final Duration STORE_PROBE_MAX_AGE = STORE_PROBE_INTERVAL.plusSeconds(25);
+    private static final Duration STORE_PROBE_MAX_AGE = STORE_PROBE_INTERVAL.plusSeconds(15);
 
     private static final Duration PROBE_MAX_AGE = Duration.ofMinutes(1);
 
