@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"os"
 	"path"
 	"reflect"
 	"runtime/debug"
@@ -38,6 +39,7 @@ func main() {
 	for _, t := range kinds {
 		describe(t)
 	}
+	keepRetired(os.Args[1])
 	info, _ := debug.ReadBuildInfo()
 	for _, module := range info.Deps {
 		if module.Path == "k8s.io/api" {
@@ -46,6 +48,31 @@ func main() {
 	}
 	for _, name := range slices.Sorted(maps.Keys(messages)) {
 		fmt.Print(name, "\n", messages[name])
+	}
+}
+
+// Keeps the kinds and fields that only the previous file has, because backups of earlier versions contain them.
+// Kubernetes never reuses the number of a field.
+func keepRetired(previous string) {
+	text, err := os.ReadFile(previous)
+	if err != nil {
+		panic(err)
+	}
+	name := ""
+	for line := range strings.Lines(string(text)) {
+		switch line[0] {
+		case '#':
+		case ' ':
+			number := strings.Fields(line)[0]
+			if !strings.Contains("\n"+messages[name], "\n "+number+" ") {
+				messages[name] += line
+			}
+		default:
+			name = strings.TrimSpace(line)
+			if _, current := messages[name]; !current {
+				messages[name] = ""
+			}
+		}
 	}
 }
 
