@@ -32,8 +32,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.Optional;
 
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
@@ -50,15 +49,18 @@ public final class EncryptionConfig {
     public static final EncryptionConfig NONE = new EncryptionConfig(List.of(), PASS_FILE);
 
     private static final List<String> PROVIDERS = List.of("aescbc", "aesgcm", "secretbox");
-    private static final Pattern PREFIX = Pattern.compile("k8s:enc:([\\w-]+):v\\d+:([^:]+):");
-    private static final int PREFIX_BYTES_MAX = 512;
 
     private final List<Key> keys;
 
     /// What to do about a value that none of the keys decrypts.
     private final String remedy;
 
-    private record Key(String provider, String name, SecretKeySpec secret) {}
+    private record Key(String provider, String name, SecretKeySpec secret) {
+        /// The API server selects a key by this prefix, so the name may contain colons.
+        byte[] prefix() {
+            return ("k8s:enc:" + provider + ":v1:" + name + ":").getBytes(StandardCharsets.UTF_8);
+        }
+    }
 
     private EncryptionConfig(List<Key> keys, String remedy) {
         this.keys = keys;
@@ -146,55 +148,53 @@ public final class EncryptionConfig {
     }
 
     public static boolean isEncrypted(byte[] value) {
-        return prefix(value).lookingAt();
-    }
-
-    private static Matcher prefix(byte[] value) {
-        // Most values are not encrypted, and need no copy: they begin with `{` or `k8s\0`.
-        boolean candidate = value.length > 3 && value[0] == 'k' && value[3] == ':';
-        int length = candidate ? Math.min(value.length, PREFIX_BYTES_MAX) : 0;
-        return PREFIX.matcher(new String(value, 0, length, StandardCharsets.ISO_8859_1));
+        return KubernetesEncryptionKey.of(value).isPresent();
     }
 
     /// Returns the plaintext, or the value itself if it is not encrypted.
     byte[] decrypt(byte[] etcdKey, byte[] value) throws UnreadableValueException {
-        var prefix = prefix(value);
-        if (!prefix.lookingAt()) {
+        Optional<KubernetesEncryptionKey> used = KubernetesEncryptionKey.of(value);
+        if (used.isEmpty()) {
             return value;
         }
-        var provider = prefix.group(1);
-        var name =
-                new String(
-                        value, prefix.start(2), prefix.group(2).length(), StandardCharsets.UTF_8);
-        var encrypted = Text.printable("encrypted with %s key \"%s\"".formatted(provider, name));
+        String provider = used.get().provider();
         if (!PROVIDERS.contains(provider)) {
             throw new UnreadableValueException(
-                    Kind.KMS, encrypted + ", which only the API server can use");
+                    Kind.KMS,
+                    encryptedWith(provider, used.get().key())
+                            + ", which only the API server can use");
         }
+
         // A name may be used for several resources, or again after a rotation.
-        var candidates =
-                keys.stream()
-                        .filter(key -> key.provider().equals(provider) && key.name().equals(name))
-                        .toList();
-        for (var key : candidates) {
-            try {
-                var plain =
-                        open(key, etcdKey, Arrays.copyOfRange(value, prefix.end(), value.length));
-                // aescbc is not authenticated, so a wrong key can yield valid padding.
-                if (ObjectDecoder.isPlaintext(plain)) {
-                    return plain;
-                }
-            } catch (GeneralSecurityException | IllegalArgumentException wrongKeyOrLength) {
-                // Try the next key.
+        String problem = encryptedWith(provider, used.get().key());
+        for (Key key : keys) {
+            byte[] prefix = key.prefix();
+            if (!Arrays.equals(prefix, Arrays.copyOf(value, prefix.length))) {
+                continue;
             }
+            Optional<byte[]> plain =
+                    tryKey(key, etcdKey, Arrays.copyOfRange(value, prefix.length, value.length));
+            if (plain.isPresent()) {
+                return plain.get();
+            }
+            problem =
+                    encryptedWith(provider, key.name())
+                            + ", but the key of that name does not decrypt it";
         }
-        throw new UnreadableValueException(
-                Kind.KEY,
-                encrypted
-                        + (candidates.isEmpty()
-                                ? "; "
-                                : ", but the key of that name does not decrypt it; ")
-                        + remedy);
+        throw new UnreadableValueException(Kind.KEY, problem + "; " + remedy);
+    }
+
+    private static String encryptedWith(String provider, String name) {
+        return Text.printable("encrypted with " + provider + " key \"" + name + "\"");
+    }
+
+    private static Optional<byte[]> tryKey(Key key, byte[] etcdKey, byte[] data) {
+        try {
+            // aescbc is not authenticated, so a wrong key can yield valid padding.
+            return Optional.of(open(key, etcdKey, data)).filter(ObjectDecoder::isPlaintext);
+        } catch (GeneralSecurityException | IllegalArgumentException wrongKeyOrLength) {
+            return Optional.empty();
+        }
     }
 
     private static byte[] open(Key key, byte[] etcdKey, byte[] data)

@@ -31,6 +31,7 @@ import java.util.zip.ZipInputStream;
 
 import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 class ObjectDecoderTest {
@@ -39,7 +40,7 @@ class ObjectDecoderTest {
 
     @TempDir Path directory;
 
-    /// The archive has the files from `testdata/HEAD` of k8s.io/api v0.37.4 (Apache-2.0), which set
+    /// The archive has the files from `testdata/HEAD` of k8s.io/api v0.38.0 (Apache-2.0), which set
     /// every field of every kind.
     @Test
     void decodesEveryBuiltInKindAsKubernetesDoes() throws Exception {
@@ -200,6 +201,53 @@ class ObjectDecoderTest {
         assertThat(decoder.decode(KEY, value).kind()).isEqualTo("Secret");
         assertThatThrownBy(() -> decoder.decode(bytes("/registry/secrets/shop/other"), value))
                 .hasMessageContaining("does not decrypt it");
+    }
+
+    /// k3s and RKE2 name a rotated key by its time. One name may also begin with another.
+    @ParameterizedTest
+    @CsvSource({"aescbckey-2026-05-04T10:15:30Z", "team:key:2"})
+    void decryptsWithAKeyWhoseNameHasColons(String name) throws Exception {
+        var secret = bytes("0123456789abcdef0123456789abcdef");
+        var cipher = Cipher.getInstance("AES/CBC/PKCS5Padding");
+        cipher.init(
+                Cipher.ENCRYPT_MODE,
+                new SecretKeySpec(secret, "AES"),
+                new IvParameterSpec(bytes("sixteen of bytes")));
+        var ciphertext =
+                new String(cipher.doFinal(testdata().get("core.v1.Secret.pb")), ISO_8859_1);
+        var value = bytes("k8s:enc:aescbc:v1:" + name + ":sixteen of bytes" + ciphertext);
+        var config =
+                "resources: [{providers: [{aescbc: {keys: [{name: team, secret: '%1$s'}, {name: '%2$s', secret: '%1$s'}]}}]}]"
+                        .formatted(Base64.getEncoder().encodeToString(secret), name);
+        var file = Files.writeString(directory.resolve("config"), config);
+
+        var decoded = new ObjectDecoder(EncryptionConfig.read(file), "").decode(KEY, value);
+
+        assertThat(decoded.kind()).isEqualTo("Secret");
+    }
+
+    @Test
+    void namesTheWholeNameOfAMissingRotatedKey() {
+        assertUnreadable(
+                PLAIN,
+                bytes("k8s:enc:secretbox:v1:secretboxkey-2026-05-04T10:15:30Z:data:more"),
+                "key \"secretboxkey-2026-05-04T10:15:30Z\"; pass");
+    }
+
+    /// Kubernetes 1.38 has retired this field of a pod's status, and backups of 1.37 have it.
+    @Test
+    void decodesRetiredFields() throws Exception {
+        var claim = field(21, field(1, ByteString.copyFromUtf8("gpu")));
+
+        var decoded = PLAIN.decode(KEY, envelope("v1", "Pod", field(3, claim)));
+
+        assertThat(decoded.unknownFields()).isEmpty();
+        assertThat(
+                        decoded.json()
+                                .at(
+                                        "/status/nodeAllocatableResourceClaimStatuses/0/resourceClaimName")
+                                .asString())
+                .isEqualTo("gpu");
     }
 
     @ParameterizedTest

@@ -10,13 +10,13 @@ import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreResult;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.backup.format.RevisionRange;
+import dev.quorate.backup.kubernetes.KubernetesEncryptionKey;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.manager.replace.PlanNote;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rebuild.AssumedLease;
-import dev.quorate.restore.rebuild.KubernetesEncryptionKey;
 
 import java.util.ArrayList;
 import java.util.List;

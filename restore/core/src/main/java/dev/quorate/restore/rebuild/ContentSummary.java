@@ -1,6 +1,7 @@
 package dev.quorate.restore.rebuild;
 
 import dev.quorate.KeyText;
+import dev.quorate.backup.kubernetes.KubernetesEncryptionKey;
 import dev.quorate.backup.snapshot.mvcc.Entry;
 import dev.quorate.backup.snapshot.mvcc.EntryVisitor;
 

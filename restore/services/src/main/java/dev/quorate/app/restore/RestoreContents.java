@@ -1,8 +1,8 @@
 package dev.quorate.app.restore;
 
+import dev.quorate.backup.kubernetes.KubernetesEncryptionKey;
 import dev.quorate.restore.rebuild.AssumedLease;
 import dev.quorate.restore.rebuild.ContentSummary;
-import dev.quorate.restore.rebuild.KubernetesEncryptionKey;
 
 import java.util.List;
 

@@ -1,4 +1,4 @@
-package dev.quorate.restore.rebuild;
+package dev.quorate.backup.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -19,6 +19,10 @@ class KubernetesEncryptionKeyTest {
         "k8s:enc:aescbc:v1:key1:\u0001\u00ff:x, aescbc:v1:key1",
         "k8s:enc:aesgcm:v1:2026-05:, aesgcm:v1:2026-05",
         "k8s:enc:secretbox:v1:k:abc, secretbox:v1:k",
+        "k8s:enc:aescbc:v1:aescbckey-2026-05-04T10:15:30Z:a:b,"
+                + " aescbc:v1:aescbckey-2026-05-04T10:15:30Z",
+        "k8s:enc:secretbox:v1:k-2026-05-04T10:15:30+02:00:a:b,"
+                + " secretbox:v1:k-2026-05-04T10:15:30+02:00",
         "k8s:enc:kms:v1:vault:abc, kms:v1:vault",
         "k8s:enc:kms:v2:vault.example/a:abc, kms:v2:vault.example/a"
     })
@@ -39,11 +43,20 @@ class KubernetesEncryptionKeyTest {
                 "k8s:enc:aescbc:v1::x",
                 "k8s:enc:aescbc:1:key:x",
                 "x8s:enc:aescbc:v1:key1:x",
-                "k8s:enc:aescbc:v1:ke\u0007y:x",
                 "plain"
             })
     void ignoresOtherValues(String value) {
         assertThat(KubernetesEncryptionKey.of(bytes(value))).isEmpty();
+    }
+
+    @Test
+    void escapesControlCharactersOfName() {
+        assertThat(
+                        KubernetesEncryptionKey.of(bytes("k8s:enc:aescbc:v1:ke\u0007y:x"))
+                                .orElseThrow()
+                                .key())
+                .startsWith("ke")
+                .doesNotContain("\u0007");
     }
 
     @Test
