@@ -20,6 +20,8 @@ record RestoreRights(StatefulSetApi api, JsonNode set) {
     private static final List<Right> VOLUME_RIGHTS =
             List.of(
                     new Right("get", "", "pods", "exec", ""),
+                    // Since Kubernetes 1.35, a WebSocket needs both verbs.
+                    new Right("create", "", "pods", "exec", ""),
                     new Right("get", "batch", "jobs", "", ""),
                     new Right("list", "batch", "jobs", "", ""),
                     new Right("create", "batch", "jobs", "", ""),

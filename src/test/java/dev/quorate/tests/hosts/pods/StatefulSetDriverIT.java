@@ -247,6 +247,7 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
                 without("list jobs", "may not list jobs"),
                 without("create jobs", "jobs"),
                 without("get pods/exec", "pods/exec"),
+                without("create pods/exec", "may not create pods/exec"),
                 without("delete jobs", "may not delete jobs"));
     }
 
