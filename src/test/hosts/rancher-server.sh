@@ -9,7 +9,7 @@ fatal() {
 }
 
 declare -A option=(["data-dir"]=/var/lib/rancher/$product [token]=${K3S_TOKEN:-} [server]=${K3S_URL:-})
-for file in "/etc/rancher/$product"/config.yaml{,.d/*.yaml}; do
+for file in "${RKE2_CONFIG_FILE:-/etc/rancher/$product/config.yaml}"{,.d/*.yaml}; do
     [ ! -e "$file" ] || while read -r key value; do option[${key%:}]=$value; done <"$file"
 done
 shift

@@ -4,8 +4,8 @@ These steps were tested on an imitation; the real k3s and RKE2 were not run. If 
 ```sh
 systemctl disable --now ${owner.server().unit()}
 @if(!owner.server().isK3s())
-rke2-killall.sh  # etcd's pod outlives the unit
+${owner.server().killPodsCommand()}  # etcd's pod outlives the unit
 @endif
 DB=${owner.serverPath("server/db/etcd/member/snap/db")}
-{ [ ! -e "$DB" ] || flock -w 60 0 <"$DB"; } && echo "etcd is stopped"
+{ [ ! -e "$DB" ] || flock -w 60 0 <"$DB"; } && echo "etcd is stopped" || { echo "etcd still has $DB open"; false; }
 ```

@@ -17,7 +17,7 @@ ${owner.control("disable --now", "stop")}
 rm -f /etc/systemd/system/${owner.unit().orElseThrow()}.service.d/zz-quorate-restore.conf && systemctl daemon-reload  # if Quorate has blocked the unit
 @endif
 @if(owner.installation() == RKE2)
-rke2-killall.sh  # etcd's pod outlives the unit
+${owner.server().killPodsCommand()}  # etcd's pod outlives the unit
 @endif
 ```
 

@@ -10,7 +10,8 @@ import java.util.stream.Stream;
 /// Installs `rancher-server.sh` on three hosts, with a data directory that is not the default.
 ///
 /// k3s has its settings in the unit and its environment file, as its installer writes them. RKE2
-/// has them in configuration files. The first server has no `server` URL and no token setting.
+/// has them in configuration files, which only a variable of its unit names. The first server has
+/// no `server` URL and no token setting.
 public final class RancherImitation {
     public static final String SERVER = "/var/lib/fast/server";
     public static final String TOKEN = "first-token";
@@ -55,7 +56,11 @@ public final class RancherImitation {
         node.upload(
                 Script.ROOT.resolve("src/test/hosts/rancher-server.sh"),
                 "/usr/local/bin/" + product);
-        SystemdEtcd.append(node, "/usr/local/bin/rke2-killall.sh", "systemctl stop etcd-pod");
+        // The real script finds only the pods below that directory.
+        SystemdEtcd.append(
+                node,
+                "/usr/local/bin/rke2-killall.sh",
+                "[ \"${RKE2_DATA_DIR:-}\" != /var/lib/fast ] || systemctl stop etcd-pod");
         node.succeed(
                 "chmod +x /usr/local/bin/*; mkdir -p /opt/tls; echo %s | base64 -d | tar -xz -C /opt/tls"
                         .formatted(certificates));
@@ -99,16 +104,18 @@ public final class RancherImitation {
         SystemdEtcd.append(
                 node,
                 "/usr/local/lib/systemd/system/rke2-server.service",
-                service + "ExecStart=/usr/local/bin/rke2 server");
+                service + "EnvironmentFile=-/etc/default/%N\nExecStart=/usr/local/bin/rke2 server");
+        SystemdEtcd.append(
+                node, "/etc/default/rke2-server", "RKE2_CONFIG_FILE=/etc/rke2/config.yaml");
         SystemdEtcd.append(
                 node,
-                "/etc/rancher/rke2/config.yaml.d/50-node.yaml",
+                "/etc/rke2/config.yaml.d/50-node.yaml",
                 "data-dir: /var/lib/fast\nnode-ip: " + node.address());
         if (!first) {
             SystemdEtcd.append(node, "/etc/rancher/join-token", TOKEN);
             SystemdEtcd.append(
                     node,
-                    "/etc/rancher/rke2/config.yaml",
+                    "/etc/rke2/config.yaml",
                     "server: %s:9345\ntoken-file: /etc/rancher/join-token".formatted(url));
         }
         node.succeed("systemctl enable --now rke2-server");
@@ -118,7 +125,7 @@ public final class RancherImitation {
         etcdctl(hosts.host(1), "put /bootstrap " + token);
         hosts.concurrently(node ->
                 node.succeed(
-                        "grep -rlsF %1$s /etc/rancher /etc/systemd %2$s/token %2$s/cred | xargs sed -i s/%1$s/%3$s/"
+                        "grep -rlsF %1$s /etc/rancher /etc/rke2 /etc/systemd %2$s/token %2$s/cred | xargs sed -i s/%1$s/%3$s/"
                                 .formatted(TOKEN, SERVER, token)));
     }
 

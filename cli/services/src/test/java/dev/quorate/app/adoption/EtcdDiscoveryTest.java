@@ -353,7 +353,9 @@ class EtcdDiscoveryTest {
         assertThat(discovery.serverOf(List.of(k3s)).map(RancherServer::stopCommand))
                 .contains("systemctl stop k3s-a");
         assertThat(discovery.serverOf(List.of(rke2)).map(RancherServer::stopCommand))
-                .contains("systemctl stop rke2-server; rke2-killall.sh");
+                .contains(
+                        "systemctl stop rke2-server; RKE2_DATA_DIR=/var/lib/rancher/rke2"
+                                + " rke2-killall.sh");
         assertThat(discovery.serverOf(List.of(write("/var/lib/etcd/member/snap/db", ""))))
                 .isEmpty();
     }

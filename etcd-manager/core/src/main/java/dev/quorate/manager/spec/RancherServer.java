@@ -1,5 +1,7 @@
 package dev.quorate.manager.spec;
 
+import dev.quorate.ShellText;
+
 import java.nio.file.Path;
 
 /// The unit and the files of a k3s or RKE2 server: as discovered, or else the product's defaults.
@@ -21,7 +23,12 @@ public record RancherServer(AdoptedAccess.InstallationKind installation, NodeLay
 
     /// Returns the shell line that stops etcd. RKE2's etcd pod outlives the unit.
     public String stopCommand() {
-        return "systemctl stop " + unit() + (isK3s() ? "" : "; rke2-killall.sh");
+        return "systemctl stop " + unit() + (isK3s() ? "" : "; " + killPodsCommand());
+    }
+
+    /// Returns the command that ends RKE2's pods. It finds only those below `RKE2_DATA_DIR`.
+    public String killPodsCommand() {
+        return "RKE2_DATA_DIR=%s rke2-killall.sh".formatted(ShellText.quoted(dataDir().toString()));
     }
 
     public Path dataDir() {

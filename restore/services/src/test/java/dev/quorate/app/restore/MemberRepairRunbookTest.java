@@ -35,7 +35,9 @@ class MemberRepairRunbookTest {
                     case KUBEADM -> "mv /etc/kubernetes/manifests/etcd.yaml";
                     case STATEFULSET -> "delete pod \"$POD\" --wait=false";
                     case K3S -> "systemctl disable --now k3s";
-                    case RKE2 -> "systemctl disable --now rke2-server\nrke2-killall.sh";
+                    case RKE2 ->
+                            "systemctl disable --now rke2-server\n"
+                                    + "RKE2_DATA_DIR=/var/lib/rancher/rke2 rke2-killall.sh";
                     case KUBESPRAY, DEBIAN, SYSTEMD -> "systemctl disable --now etcd";
                     case OTHER -> "STOP_ETCD";
                 };
