@@ -19,13 +19,21 @@ On each of the other servers, one at a time, quarantine the old data and join. `
 
 @template.rancherJoin(owner)
 @elseif(owner.installation() == KUBEADM)
-On every control plane node, copy `${owner.tool()}` out of the running etcd container. Do not run this copy as root. If etcd is not running, copy `${owner.tool()}` from an etcd release of the same minor version to `${owner.copiedTool()}` instead:
+@if(owner.imageLacksTool())
+kubeadm's etcd image has no `etcdutl` before 3.6.5. Download the release archive of the cluster's minor version from https://github.com/etcd-io/etcd/releases, and unpack the program on every control plane node. `ARCHIVE` is that file:
+
+```sh
+tar -xzOf ARCHIVE --wildcards '*/etcdutl' >${owner.copiedTool()}
+```
+@else
+On every control plane node, copy `${owner.tool()}` out of the running etcd container. Do not run this copy as root. If etcd is not running or its image lacks the program, copy `${owner.tool()}` from an etcd release of the same minor version to `${owner.copiedTool()}` instead:
 
 ```sh
 for fd in /proc/[0-9]*/fd/*; do
     if ${owner.isDatabase()}; then dd iflag=nofollow if="${"$"}{fd%/fd/*}/root/usr/local/bin/${owner.tool()}" of=${owner.copiedTool()}; fi
 done
 ```
+@endif
 
 On every node, stop the control plane. Leave no copy of a manifest in `/etc/kubernetes/manifests`, because the kubelet would run it:
 

@@ -141,6 +141,27 @@ class CopiedBinariesIT {
         }
     }
 
+    /// kubeadm's images of 3.5 have only `etcd` and `etcdctl`.
+    @Test
+    void drillsWithTheCopyOfAMemberThatHasNoEtcdutl() throws Exception {
+        var machine = machine("");
+        try (var etcd =
+                UnmanagedEtcd.start(
+                        EtcdTestBinaries.of("3.5.35").version(),
+                        directory.resolve("etcd"),
+                        1,
+                        UnmanagedEtcd.Transport.PLAIN)) {
+            etcd.etcdctl("put", "key", "value");
+            adopt(machine, etcd);
+            var again = machine.succeed("etcd", "install", "--from-cluster", "-c", "prod");
+
+            var copy = Path.of(again.out().strip().replaceFirst(".* in ", ""));
+            assertThat(copy.resolve("etcdctl")).exists();
+            assertThat(copy.resolve("etcdutl")).doesNotExist();
+            assertThat(usersOfADrill(machine)).containsExactly(65_521);
+        }
+    }
+
     @Test
     void rescueTellsRootToRunACopyUnprivileged() throws Exception {
         var machine = machine("");

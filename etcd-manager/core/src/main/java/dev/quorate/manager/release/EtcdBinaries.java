@@ -31,10 +31,10 @@ public record EtcdBinaries(
         Map<EtcdBinary, Sha256> digests) {
     public EtcdBinaries {
         digests = Collections.unmodifiableMap(new EnumMap<>(digests));
-        if (!digests.keySet().containsAll(EtcdBinary.of(version))) {
+        if (!digests.keySet().containsAll(EtcdBinary.of(version, origin))) {
             throw new IllegalArgumentException(
                     "etcd %s requires digests for %s, but has them only for %s"
-                            .formatted(version, EtcdBinary.of(version), digests.keySet()));
+                            .formatted(version, EtcdBinary.of(version, origin), digests.keySet()));
         }
     }
 
@@ -46,9 +46,9 @@ public record EtcdBinaries(
         return directory.resolve(EtcdBinary.ETCDCTL.fileName());
     }
 
-    /// Returns the program that restores snapshots: etcdutl, or etcdctl before 3.5.
+    /// Returns the program that restores snapshots: etcdutl if there is one, or else etcdctl.
     public EtcdBinary restoreTool() {
-        return version.restoresWithEtcdutl() ? EtcdBinary.ETCDUTL : EtcdBinary.ETCDCTL;
+        return digests.containsKey(EtcdBinary.ETCDUTL) ? EtcdBinary.ETCDUTL : EtcdBinary.ETCDCTL;
     }
 
     /// Returns the pinned digest of a binary.

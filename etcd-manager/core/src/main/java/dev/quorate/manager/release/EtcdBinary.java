@@ -45,6 +45,15 @@ public enum EtcdBinary {
         return version.restoresWithEtcdutl() ? List.of(values()) : List.of(ETCD, ETCDCTL);
     }
 
+    /// Returns the binaries that a source must provide. A member's container may have no `etcdutl`,
+    /// so a copy includes it only if `etcdctl` cannot restore snapshots.
+    public static List<EtcdBinary> of(EtcdVersion version, ReleaseOrigin origin) {
+        if (origin == ReleaseOrigin.COPIED && version.etcdctlRestores()) {
+            return List.of(ETCD, ETCDCTL);
+        }
+        return of(version);
+    }
+
     public static Optional<EtcdBinary> named(String fileName) {
         return Arrays.stream(values()).filter(b -> b.fileName.equals(fileName)).findFirst();
     }

@@ -35,13 +35,14 @@ public final class VersionProbe {
     /// Checks that a directory contains the binaries of a version. Returns the problem, if any.
     public Optional<Problem> problem(Path directory, EtcdVersion wanted)
             throws InterruptedException {
-        return problem(directory, wanted, true);
+        return problem(directory, wanted, ReleaseOrigin.OFFICIAL);
     }
 
-    /// @param trusted whether the binaries may be run
-    public Optional<Problem> problem(Path directory, EtcdVersion wanted, boolean trusted)
+    /// Like [#problem(Path, EtcdVersion)]. Binaries that were copied from a member are not run.
+    public Optional<Problem> problem(Path directory, EtcdVersion wanted, ReleaseOrigin origin)
             throws InterruptedException {
-        for (var binary : EtcdBinary.of(wanted)) {
+        boolean trusted = origin != ReleaseOrigin.COPIED;
+        for (var binary : EtcdBinary.of(wanted, origin)) {
             var file = directory.resolve(binary.fileName());
             if (!Files.isRegularFile(file) || !Files.isExecutable(file)) {
                 return Optional.of(
@@ -49,7 +50,7 @@ public final class VersionProbe {
                                 "%s has no executable %s".formatted(directory, binary.fileName())));
             }
         }
-        for (var binary : EtcdBinary.of(wanted)) {
+        for (var binary : EtcdBinary.of(wanted, origin)) {
             try {
                 if (!trusted || !platform.equals(machine.platform())) {
                     checkContent(directory.resolve(binary.fileName()), wanted);

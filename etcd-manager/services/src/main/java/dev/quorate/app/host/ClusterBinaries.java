@@ -21,6 +21,7 @@ import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedAccess.InstallationKind;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
@@ -70,20 +71,28 @@ public final class ClusterBinaries {
         try {
             return installed.isPresent() ? installed.get() : source.of(version);
         } catch (OperatorException unavailable) {
-            return copied(cluster, version)
-                    .orElseThrow(() ->
-                            unavailable.withRemedy(
-                                    unavailable
-                                            .remedy()
-                                            .then(
-                                                    Subcommand.ETCD_INSTALL
-                                                            .on(cluster.name())
-                                                            .with("--from-cluster")
-                                                            .comment(
-                                                                    "instead, from a running"
-                                                                            + " member")
-                                                            .inContainer(Remedy.NONE))));
+            Optional<EtcdBinaries> copy = copied(cluster, version);
+            if (copy.isEmpty()) {
+                throw withAdviceToCopy(unavailable, cluster, version);
+            }
+            return copy.get();
         }
+    }
+
+    private static OperatorException withAdviceToCopy(
+            OperatorException unavailable, AdoptedCluster cluster, EtcdVersion version)
+            throws IOException {
+        boolean kubeadm = cluster.spec().access().installation() == InstallationKind.KUBEADM;
+        if (kubeadm && !version.etcdctlRestores() && !version.kubeadmImageHasEtcdutl()) {
+            return unavailable;
+        }
+        Remedy copy =
+                Subcommand.ETCD_INSTALL
+                        .on(cluster.name())
+                        .with("--from-cluster")
+                        .comment("instead, from a running member")
+                        .inContainer(Remedy.NONE);
+        return unavailable.withRemedy(unavailable.remedy().then(copy));
     }
 
     private Optional<EtcdBinaries> copied(Cluster cluster, EtcdVersion version) throws IOException {

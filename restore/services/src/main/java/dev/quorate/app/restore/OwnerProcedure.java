@@ -201,12 +201,28 @@ public record OwnerProcedure(AdoptedAccess spec, List<KnownMembers.Member> membe
                 .collect(Collectors.joining(","));
     }
 
+    private List<EtcdVersion> versions() {
+        return members.stream()
+                .flatMap(member -> member.version().flatMap(EtcdVersion::reported).stream())
+                .toList();
+    }
+
+    /// Returns the program that restores the snapshot file. kubeadm's images of 3.5 have only
+    /// `etcdctl`.
     String tool() {
-        var old =
-                members.stream()
-                        .flatMap(member -> member.version().flatMap(EtcdVersion::reported).stream())
-                        .anyMatch(version -> !version.restoresWithEtcdutl());
-        return old ? "etcdctl" : "etcdutl";
+        List<EtcdVersion> versions = versions();
+        boolean old = versions.stream().anyMatch(version -> !version.restoresWithEtcdutl());
+        boolean onlyInImage =
+                installation() == InstallationKind.KUBEADM
+                        && !versions.isEmpty()
+                        && versions.stream().allMatch(EtcdVersion::etcdctlRestores);
+        return old || onlyInImage ? "etcdctl" : "etcdutl";
+    }
+
+    /// Returns whether the image of some kubeadm member is known to lack [#tool()].
+    boolean imageLacksTool() {
+        return tool().equals("etcdutl")
+                && versions().stream().anyMatch(version -> !version.kubeadmImageHasEtcdutl());
     }
 
     /// Returns where a kubeadm node keeps the tool that was copied from etcd's container.

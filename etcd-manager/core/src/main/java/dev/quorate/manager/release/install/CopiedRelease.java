@@ -24,7 +24,7 @@ record CopiedRelease(EtcdReleases.Copier copier) implements BinarySource {
     @Override
     public String fetch(EtcdVersion version, Workspace workspace, ReleaseProgress progress)
             throws IOException, InterruptedException {
-        var names = EtcdBinary.of(version).stream().map(EtcdBinary::fileName).toList();
+        var names = EtcdBinary.of(version, origin()).stream().map(EtcdBinary::fileName).toList();
         var received = workspace.scratch().resolve("received");
         var origin = copier.copy(names, received);
         for (var name : names) {

@@ -281,7 +281,7 @@ public final class EtcdReleases {
                     reasons.add(place.variable() + ": " + problem.get());
                     continue;
                 }
-                var found = ReleaseCache.digests(place.directory(), version);
+                var found = ReleaseCache.digests(place.directory(), EtcdBinary.of(version));
                 digests = Optional.of(pins.pin(realPath, version, found));
             }
             return Optional.of(

@@ -2,7 +2,6 @@ package dev.quorate.manager.release.install;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.ErrorText;
-import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
@@ -12,7 +11,6 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.Platform;
-import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.release.ReleaseProgress;
 import dev.quorate.manager.release.ReleaseRecord;
 import dev.quorate.manager.release.VersionProbe;
@@ -25,6 +23,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
@@ -225,9 +224,7 @@ final class ReleaseCache {
             throws InterruptedException {
         try {
             var detail = source.fetch(version, workspace, progress);
-            var problem =
-                    probe.problem(
-                            workspace.release(), version, source.origin() != ReleaseOrigin.COPIED);
+            var problem = probe.problem(workspace.release(), version, source.origin());
             if (problem.isEmpty()) {
                 return Optional.of(
                         new EtcdBinaries(
@@ -235,7 +232,9 @@ final class ReleaseCache {
                                 workspace.release(),
                                 source.origin(),
                                 detail,
-                                digests(workspace.release(), version)));
+                                digests(
+                                        workspace.release(),
+                                        EtcdBinary.of(version, source.origin()))));
             }
             reasons.add(
                     source.title()
@@ -269,9 +268,10 @@ final class ReleaseCache {
         DurableFiles.rename(filled.directory(), target);
     }
 
-    static Map<EtcdBinary, Sha256> digests(Path directory, EtcdVersion version) throws IOException {
+    static Map<EtcdBinary, Sha256> digests(Path directory, Collection<EtcdBinary> binaries)
+            throws IOException {
         var digests = new EnumMap<EtcdBinary, Sha256>(EtcdBinary.class);
-        for (var binary : EtcdBinary.of(version)) {
+        for (var binary : binaries) {
             digests.put(binary, Sha256.of(directory.resolve(binary.fileName())));
         }
         return digests;
@@ -279,7 +279,8 @@ final class ReleaseCache {
 
     private static boolean unchanged(EtcdBinaries binaries) {
         try {
-            return digests(binaries.directory(), binaries.version()).equals(binaries.digests());
+            return digests(binaries.directory(), binaries.digests().keySet())
+                    .equals(binaries.digests());
         } catch (IOException e) {
             return false;
         }

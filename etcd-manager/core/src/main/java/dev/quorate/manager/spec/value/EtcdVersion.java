@@ -324,6 +324,18 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
         return isAtLeast(3, 5, 0);
     }
 
+    /// Returns true if `etcdctl` can restore snapshots. In 3.5, both programs can.
+    public boolean etcdctlRestores() {
+        return !isAtLeast(3, 6, 0);
+    }
+
+    /// Returns true if the etcd image that kubeadm runs is known to have `etcdutl`. Kubernetes
+    /// built the earlier images itself, with only `etcd` and `etcdctl`
+    /// (`cluster/images/etcd/Makefile`).
+    public boolean kubeadmImageHasEtcdutl() {
+        return isAtLeast(3, 6, 5);
+    }
+
     /// Returns true if this version can start on data from `other`, which must have the same or the
     /// previous minor version. etcd refuses a newer storage version and cannot skip a minor
     /// version.

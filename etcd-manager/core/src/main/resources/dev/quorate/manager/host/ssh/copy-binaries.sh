@@ -16,6 +16,7 @@ cd "$process/root${executable%/*}/"
 [ etcd -ef "$process/exe" ] || refuse "process ${process#/proc/} serves the member's address, but runs $executable"
 shift
 for program; do
+    [ -e "$program" ] || refuse "the member has no $program in ${executable%/*}"
     [ -f "$program" ] && [ ! -L "$program" ] || refuse "${executable%/*}/$program is not a regular file"
 done
 tar -c -I 'gzip -1' --hard-dereference "$@"
