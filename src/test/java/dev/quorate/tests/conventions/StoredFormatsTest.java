@@ -72,6 +72,7 @@ class StoredFormatsTest {
                     "backup.status.ReturnedCopies",
                     "backup.status.SecondaryStatus",
                     "backup.status.SecondaryStatus$Drills",
+                    "backup.status.CleanupRefusal",
                     "backup.status.StoreInventory",
                     "backup.status.StoreInventory$Pruned",
                     "manager.plan.model.RemediationState$Suspensions",

@@ -103,6 +103,10 @@ final class Deployment implements Site, AutoCloseable {
     boolean starved;
     boolean hashTimesOut;
     boolean restoreToolLosesKey;
+
+    /// Whether a [TimedDaemon] runs, which the manager does not know.
+    boolean timedDaemon;
+
     Damage copiedData = (_, _) -> {};
 
     /// Changes what the manager sees of a responding member.

@@ -2,6 +2,8 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.RepositorySummary;
@@ -29,6 +31,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /// Checks what a daemon that has been running for a while asks of its stores, and what it still
@@ -128,6 +131,45 @@ class StoreRequestScenariosTest {
             story.deployment.pass(40);
 
             assertThat(StoreInventory.read(state(story)).orElseThrow().loss()).isPresent();
+        });
+    }
+
+    /// Azure's version-level immutability refuses every deletion.
+    @Test
+    void reportsStoresThatRefuseToDeleteMergedSegments() throws IOException {
+        Story.play(story -> {
+            var immutable = new AtomicBoolean(true);
+            story.deployment.stores =
+                    (store, _, _) ->
+                            new ForwardingStore(store) {
+                                @Override
+                                public void delete(ObjectKey key) throws IOException {
+                                    if (immutable.get() && key.toString().contains("/log/")) {
+                                        throw ErrorCode.STORE_DENIED.error(
+                                                "a policy protects it", Remedy.RETRY);
+                                    }
+                                    super.delete(key);
+                                }
+                            };
+            Path secondary = addSecondary(story);
+            var _ = settledDaemon(story);
+            for (int write = 0; write < 130; write++) {
+                archiveOneWrite(story);
+            }
+            story.deployment.pass(3 * 3600);
+
+            assertThat(story.run("cluster status -o json").out())
+                    .contains(
+                            "CleanupRefused",
+                            story.deployment.store() + ": a policy protects it",
+                            secondary + ": a policy protects it");
+
+            immutable.set(false);
+            story.deployment.pass(90);
+            assertThat(story.run("cluster status -o json").out())
+                    .doesNotContain(secondary + ": a policy protects it");
+            story.deployment.pass(3600);
+            assertThat(story.run("cluster status -o json").out()).doesNotContain("CleanupRefused");
         });
     }
 

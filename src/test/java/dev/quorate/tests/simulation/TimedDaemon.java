@@ -63,6 +63,7 @@ final class TimedDaemon {
     /// @param flush changes the spec's settings
     /// @param jobs the jobs to run on their schedules
     TimedDaemon(Deployment deployment, UnaryOperator<FlushSettings> flush, JobType... jobs) {
+        deployment.timedDaemon = true;
         model = new ModelPorts(deployment, "daemon");
         model.program.start(() -> run(deployment, flush, List.of(jobs)));
     }

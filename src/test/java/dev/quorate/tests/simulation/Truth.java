@@ -50,7 +50,7 @@ record Truth(
                         .mapToLong(found -> Long.parseLong(found.group(1)))
                         .max()
                         .orElse(0);
-        boolean daemon = deployment.manager.daemon().isPresent();
+        boolean daemon = deployment.timedDaemon || deployment.manager.daemon().isPresent();
         boolean hadDaemon =
                 Files.exists(deployment.home().resolve("clusters/prod/records/archiver.json"));
         return new Truth(

@@ -22,6 +22,7 @@ import dev.quorate.backup.log.segment.ChainHashCheck;
 import dev.quorate.backup.log.segment.ChainKey;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.ArchiverStatus.State;
+import dev.quorate.backup.status.CleanupRefusal;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
@@ -114,7 +115,10 @@ public final class Archiver {
         this.uploader = new SegmentUploader(spool, setup.log(), setup.gate(), progress);
         this.cleaner =
                 new MergedSegmentCleaner(
-                        setup.log(), setup.gate(), SpoolState.directory(setup.state()));
+                        setup.storeId(),
+                        setup.gate(),
+                        SpoolState.directory(setup.state()),
+                        CleanupRefusal.ofPrimary(setup.state()));
         this.users =
                 new AuthChangeSnapshots(
                         resolver::takeSnapshot, resolver::users, this::recordAuth, setup.clock());
@@ -169,7 +173,7 @@ public final class Archiver {
 
     /// Deletes the segments that were already redundant at the previous call.
     void cleanUp() throws IOException, InterruptedException {
-        cleaner.cleanUp();
+        cleaner.cleanUp(setup.log());
     }
 
     /// Compares the running chain with this manager's snapshots and with the store.
@@ -185,13 +189,31 @@ public final class Archiver {
         Deadline.pause(Duration.ofSeconds(jitter));
         while (true) {
             cleanUpIfUseful();
-            Deadline.pause(MergedSegmentCleaner.EVERY);
+            Deadline next = Deadline.after(MergedSegmentCleaner.EVERY);
+            while (!next.expired()) {
+                Deadline.pause(MergedSegmentCleaner.RETRY);
+                tryCleanup(() -> cleaner.deleteDue(setup.log()));
+            }
         }
     }
 
     /// Runs one of the hourly cleanups.
     void cleanUpIfUseful() throws InterruptedException {
-        cleaner.cleanUpIfUseful(progress.status().uploads().segments());
+        long uploads = progress.status().uploads().segments();
+        tryCleanup(() -> cleaner.cleanUpIfUseful(setup.log(), uploads));
+    }
+
+    private interface Cleanup {
+        void run() throws IOException, InterruptedException;
+    }
+
+    private static void tryCleanup(Cleanup cleanup) throws InterruptedException {
+        try {
+            cleanup.run();
+        } catch (OperatorException | IOException failed) {
+            // Status reports a refusal and an outage of the store.
+            LOG.atDebug().setCause(failed).log("cannot delete the parts of merged segments");
+        }
     }
 
     private void runAudits() throws InterruptedException {

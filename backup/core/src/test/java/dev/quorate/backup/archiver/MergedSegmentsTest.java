@@ -3,6 +3,8 @@ package dev.quorate.backup.archiver;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.ChangeLog;
@@ -13,11 +15,15 @@ import dev.quorate.backup.log.segment.ChainKey;
 import dev.quorate.backup.log.segment.LocalSegment;
 import dev.quorate.backup.log.segment.LogPosition;
 import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.status.CleanupRefusal;
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ForwardingStore;
+import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.AfterEach;
@@ -57,8 +63,12 @@ class MergedSegmentsTest {
         log = ChangeLog.open(store, "test", KEY.verifyingKey());
         progress = new ArchiverProgress(spool);
         uploader = new SegmentUploader(spool, log, () -> {}, progress);
-        cleaner = new MergedSegmentCleaner(log, () -> {}, root.resolve("spool"));
+        cleaner = new MergedSegmentCleaner("store", () -> {}, root.resolve("spool"), refusal());
         tail = ActiveSegment.open(spool.activeFile(), LogPosition.start(LINEAGE, 0));
+    }
+
+    private StateRecord<CleanupRefusal> refusal() {
+        return CleanupRefusal.ofPrimary(new StoredClusterState(root));
     }
 
     @AfterEach
@@ -127,10 +137,41 @@ class MergedSegmentsTest {
     }
 
     @Test
+    void recordsARefusalToDeleteUntilARetrySucceeds() throws Exception {
+        var immutable =
+                new ForwardingStore(store) {
+                    @Override
+                    public void delete(ObjectKey key) {
+                        throw ErrorCode.STORE_DENIED.error("a policy protects it", Remedy.RETRY);
+                    }
+                };
+        var refusing = ChangeLog.open(immutable, "test", KEY.verifyingKey());
+        spoolThreeAndMerge();
+        publishAll();
+        cleaner.cleanUp(refusing);
+
+        assertThatThrownBy(() -> cleaner.cleanUp(refusing)).hasMessageContaining("a policy");
+
+        assertThat(refusal().readIfValid())
+                .contains(new CleanupRefusal(1, "store", "a policy protects it"));
+        assertThat(cleaner.unfinished()).isTrue();
+        // The first pass after a restart deletes nothing, so it proves nothing.
+        new MergedSegmentCleaner("store", () -> {}, root.resolve("spool"), refusal())
+                .cleanUp(refusing);
+        assertThat(refusal().readIfValid()).isPresent();
+
+        cleaner.deleteDue(log);
+
+        stored("1-3");
+        assertThat(refusal().readIfValid()).isEmpty();
+        assertThat(cleaner.unfinished()).isFalse();
+    }
+
+    @Test
     void deletesPartsThatWereRedundantInPreviousPass() throws Exception {
         spoolThreeAndMerge();
         publishAll();
-        cleaner.cleanUp();
+        cleaner.cleanUp(log);
         spoolThreeAndMerge();
         spoolOne();
         publishAll();
@@ -141,9 +182,9 @@ class MergedSegmentsTest {
                 .extracting(MergedSegmentsTest::range)
                 .containsExactly("1-3", "4-6", "7-7");
 
-        cleaner.cleanUp();
+        cleaner.cleanUp(log);
         stored("1-3", "4-4", "5-5", "6-6", "4-6", "7-7");
-        cleaner.cleanUp();
+        cleaner.cleanUp(log);
         stored("1-3", "4-6", "7-7");
     }
 
@@ -158,8 +199,8 @@ class MergedSegmentsTest {
         bytes[bytes.length / 4] ^= 1;
         Files.write(merged, bytes);
 
-        cleaner.cleanUp();
-        cleaner.cleanUp();
+        cleaner.cleanUp(log);
+        cleaner.cleanUp(log);
 
         stored("1-1", "2-2", "3-3", "1-3");
     }
@@ -190,8 +231,8 @@ class MergedSegmentsTest {
             log.publish(seal(other));
         }
 
-        cleaner.cleanUp();
-        cleaner.cleanUp();
+        cleaner.cleanUp(log);
+        cleaner.cleanUp(log);
 
         var runs = stored("1-1", "2-2", "3-3", "1-3", "3-9").runs();
         assertThat(runs).hasSize(1);

@@ -39,6 +39,7 @@ import dev.quorate.backup.repository.GoldenBackup;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.retention.Pruner;
 import dev.quorate.backup.retention.RetentionPolicy;
+import dev.quorate.backup.status.CleanupRefusal;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ForwardingStore;
 import dev.quorate.backup.store.ObjectKey;
@@ -57,6 +58,7 @@ import dev.quorate.manager.claim.model.SettingsVersion;
 import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -76,7 +78,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 
 /// Tests the copy between two directories, also while an attacker writes to the source. All
@@ -542,8 +543,14 @@ class RepositoryCopyTest {
         assertThat(merged.end()).isEqualTo(last.end());
         assertThat(copy().segments()).isEqualTo(2);
 
-        var cleaner = new MergedSegmentCleaner(log(), () -> {}, root.resolve("scratch"));
-        var _ = cleaner.cleanUp(cleaner.cleanUp(Set.of()));
+        var cleaner =
+                new MergedSegmentCleaner(
+                        "target",
+                        () -> {},
+                        root.resolve("scratch"),
+                        CleanupRefusal.ofSecondary(new StoredClusterState(root)));
+        cleaner.cleanUp(log());
+        cleaner.cleanUp(log());
 
         assertThat(copy().objects()).isZero();
         assertThat(log().catalog().segments())

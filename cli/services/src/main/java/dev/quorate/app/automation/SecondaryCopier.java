@@ -13,9 +13,9 @@ import dev.quorate.app.backup.CopyService;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.backup.archiver.MergedSegmentCleaner;
 import dev.quorate.backup.copy.CopyMemory;
-import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.ScheduleRecords;
+import dev.quorate.backup.status.CleanupRefusal;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.backup.store.KeptStores;
@@ -73,7 +73,8 @@ public final class SecondaryCopier {
     /// A copy that overlaps with a rotation rejects the objects of the new key.
     private Optional<VerifyingKey> rejectedBy = Optional.empty();
 
-    private Set<LogCatalog.Entry> redundant = Set.of();
+    private Optional<MergedSegmentCleaner> cleaner = Optional.empty();
+    private Deadline retryDue = Deadline.EXPIRED;
     private Deadline cleanupDue;
     private CopyMemory memory = CopyMemory.none();
     private Deadline comparisonDue = Deadline.EXPIRED;
@@ -137,7 +138,9 @@ public final class SecondaryCopier {
             throws IOException, InterruptedException {
         boolean prune = pruneIsDue(cluster, to);
         if (!prune && !cleanupDue.expired()) {
-            var _ = catchUp(to);
+            if (catchUp(to) && cleaner(to).unfinished() && retryDue.expired()) {
+                retryCleanup(cluster, to);
+            }
             return;
         }
         // Retention must know every hold, also one that another machine has written.
@@ -282,11 +285,31 @@ public final class SecondaryCopier {
     private void cleanUp(Cluster cluster, StoreAddress address)
             throws IOException, InterruptedException {
         rejected.clear();
+        retryDue = Deadline.after(MergedSegmentCleaner.RETRY, automation.clock());
         try (var store = ClusterStore.open(stores, cluster, StoreChoice.of(address))) {
-            redundant =
-                    new MergedSegmentCleaner(store.log(cluster), this::gate, state.scratch())
-                            .cleanUp(redundant);
+            cleaner(address).cleanUp(store.log(cluster));
         }
+    }
+
+    private void retryCleanup(Cluster cluster, StoreAddress address)
+            throws IOException, InterruptedException {
+        retryDue = Deadline.after(MergedSegmentCleaner.RETRY, automation.clock());
+        try (var store = ClusterStore.open(stores, cluster, StoreChoice.of(address))) {
+            cleaner(address).deleteDue(store.log(cluster));
+        }
+    }
+
+    private MergedSegmentCleaner cleaner(StoreAddress address) throws IOException {
+        if (cleaner.isEmpty() || !cleaner.get().store().equals(address.id())) {
+            cleaner =
+                    Optional.of(
+                            new MergedSegmentCleaner(
+                                    address.id(),
+                                    this::gate,
+                                    state.scratch(),
+                                    CleanupRefusal.ofSecondary(state)));
+        }
+        return cleaner.get();
     }
 
     private void save(SecondaryStatus status) throws IOException, InterruptedException {

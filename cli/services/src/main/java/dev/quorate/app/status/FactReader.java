@@ -22,6 +22,7 @@ import dev.quorate.backup.repository.Escrow;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.ArchiverHeartbeat;
+import dev.quorate.backup.status.CleanupRefusal;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.backup.status.ReturnedCopies;
@@ -52,6 +53,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -130,7 +132,8 @@ public record FactReader(
                         LatestBackup.read(state),
                         escrow(spec),
                         V2Keys.current(state),
-                        outdatedKit(spec)),
+                        outdatedKit(spec),
+                        cleanups()),
                 history(spec, probe.view()),
                 manager(spec, probe.view()),
                 PerformanceReport.current(state, backups.now()),
@@ -252,6 +255,13 @@ public record FactReader(
                 .filter(last ->
                         spec.backup().store().stream()
                                 .allMatch(store -> store.id().equals(last.store())));
+    }
+
+    private List<CleanupRefusal> cleanups() throws IOException {
+        var refusals = new ArrayList<CleanupRefusal>();
+        CleanupRefusal.ofPrimary(state).readIfValid().ifPresent(refusals::add);
+        CleanupRefusal.ofSecondary(state).readIfValid().ifPresent(refusals::add);
+        return refusals;
     }
 
     private ClusterFacts.EscrowFacts escrow(ClusterSpec spec) {

@@ -155,9 +155,8 @@ record AzureFailures(
                                     request == Request.DELETE
                                             ? "wait until the protection has ended, and run the"
                                                     + " command again"
-                                            : "use a container with version-level immutability,"
-                                                  + " because a container-level policy forbids"
-                                                  + " every replacement; see docs/guide/azure.md"));
+                                            : "use a container without an immutability policy; see"
+                                                    + " docs/guide/azure.md"));
             default -> byStatus(response.getStatusCode(), answer);
         };
     }

@@ -70,7 +70,7 @@ public final class AzureProvider implements StoreProvider {
 
     @Override
     public String lockName() {
-        return "immutability";
+        return "soft delete";
     }
 
     @Override
@@ -83,7 +83,7 @@ public final class AzureProvider implements StoreProvider {
     public Remedy protectionUnknown() {
         return Remedy.check(
                 "Quorate cannot read this from Azure; check the account's blob versioning and"
-                        + " version-level immutability, see docs/guide/azure.md");
+                        + " soft delete, see docs/guide/azure.md");
     }
 
     @Override

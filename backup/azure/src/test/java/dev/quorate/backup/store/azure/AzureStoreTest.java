@@ -139,7 +139,7 @@ class AzureStoreTest {
                 .contains(
                         "cannot write the blob etcd/prod/cluster.json",
                         "409 BlobImmutableDueToPolicy (The blob is immutable");
-        assertThat(replacing.remedy().text()).contains("version-level immutability");
+        assertThat(replacing.remedy().text()).contains("without an immutability policy");
         assertThat(deleting.remedy().text()).contains("wait until the protection has ended");
     }
 

@@ -10,6 +10,7 @@ import dev.quorate.backup.history.CurrentLineage;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.HistoryFindings.BranchSummary;
 import dev.quorate.backup.status.ArchiveWatermark;
+import dev.quorate.backup.status.CleanupRefusal;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.backup.status.StoreInventory;
@@ -63,13 +64,15 @@ public record ClusterFacts(
     /// @param probe the failure or the clock skew that the daemon's last probe has found
     /// @param v2Keys describes the v2 keys that the members have, and no backup contains
     /// @param outdatedKit present if the cluster has a recovery kit, and that is not current
+    /// @param cleanups the last refusals, also of stores that the spec no longer has
     public record StoreFacts(
             Optional<Condition> probe,
             Optional<StoreInventory> inventory,
             Optional<LatestBackup> lastBackup,
             EscrowFacts escrow,
             Optional<String> v2Keys,
-            Optional<OutdatedKit> outdatedKit) {}
+            Optional<OutdatedKit> outdatedKit,
+            List<CleanupRefusal> cleanups) {}
 
     /// @param unmarked why former stores do not say that the backups have moved
     public record OutdatedKit(String reason, List<Problem> unmarked, Remedy remedy) {}

@@ -118,6 +118,7 @@ public record Condition(
         ARCHIVE_FAILING("ArchiveFailing", Type.PROTECTION, Severity.WARNING),
         DRILL_FAILED("DrillFailed", Type.PROTECTION, Severity.WARNING),
         SECONDARY_FAILING("SecondaryFailing", Type.PROTECTION, Severity.WARNING),
+        CLEANUP_REFUSED("CleanupRefused", Type.PROTECTION, Severity.WARNING),
         ESCROW_OUTDATED("EscrowOutdated", Type.PROTECTION, Severity.WARNING),
         KIT_OUTDATED("KitOutdated", Type.PROTECTION, Severity.WARNING),
         ENCRYPTION_UNDECIDED("EncryptionUndecided", Type.PROTECTION, Severity.WARNING),

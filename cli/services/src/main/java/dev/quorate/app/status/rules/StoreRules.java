@@ -13,6 +13,7 @@ import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.SecondaryReport;
 import dev.quorate.backup.repository.EncryptionGate;
 import dev.quorate.backup.repository.FencedStore;
+import dev.quorate.backup.status.CleanupRefusal;
 import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.backup.store.StoreProtection;
@@ -24,6 +25,7 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -37,6 +39,7 @@ public final class StoreRules {
                     Rule.single(StoreRules::probe),
                     Rule.single(StoreRules::objectsMissing),
                     Rule.single(StoreRules::objectsUnreadable),
+                    Rule.single(StoreRules::cleanupRefused),
                     StoreRules::secondary,
                     Rule.single(StoreRules::escrowMissing),
                     Rule.single(StoreRules::escrowOutdated),
@@ -181,6 +184,33 @@ public final class StoreRules {
                                                 .on(facts.name())
                                                 .comment("makes the latest point restorable")
                                                 .then(unread.remedy())));
+    }
+
+    static Optional<Condition> cleanupRefused(ClusterFacts facts) {
+        var backup = facts.spec().backup();
+        if (backup.archive().isEmpty()) {
+            return Optional.empty();
+        }
+        var problems = new ArrayList<String>();
+        for (StoreAddress store :
+                Stream.concat(backup.store().stream(), backup.secondary().stream()).toList()) {
+            for (CleanupRefusal refusal : facts.store().cleanups()) {
+                if (refusal.store().equals(store.id())) {
+                    problems.add(
+                            "redundant segments accumulate in %s: %s"
+                                    .formatted(store, refusal.problem()));
+                }
+            }
+        }
+        if (problems.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Condition.of(Reason.CLEANUP_REFUSED, String.join("; ", problems))
+                        .withRemedy(
+                                Remedy.check(
+                                        "allow deletions in the store; see"
+                                                + " docs/reference/conditions.md#cleanuprefused")));
     }
 
     static List<Condition> secondary(ClusterFacts facts) {
