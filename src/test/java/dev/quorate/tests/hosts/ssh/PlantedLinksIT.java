@@ -244,7 +244,13 @@ class PlantedLinksIT {
 
         assertThat(
                         followedLinks(
-                                TOKEN + script("claim.sh", "node.sh", "kubeadm.sh") + CALL,
+                                TOKEN
+                                        + script(
+                                                "claim.sh",
+                                                "properties.sh",
+                                                "node.sh",
+                                                "kubeadm.sh")
+                                        + CALL,
                                 calls + INSTALLED))
                 .isEmpty();
     }

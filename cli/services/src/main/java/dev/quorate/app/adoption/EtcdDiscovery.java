@@ -14,6 +14,7 @@ import dev.quorate.manager.spec.NodeLayout;
 import dev.quorate.manager.spec.RancherServer;
 import dev.quorate.net.Urls;
 import dev.quorate.restore.adopted.ServerSettings;
+import dev.quorate.restore.adopted.UnitVariables;
 
 import java.io.IOException;
 import java.net.URI;
@@ -94,6 +95,8 @@ public final class EtcdDiscovery {
                             "ignored etcd process %d in another network namespace"
                                     .formatted(process.pid()));
                 }
+            } catch (IllegalArgumentException unknown) {
+                unreadable.add(unknownSettings("etcd process " + process.pid() + where(), unknown));
             } catch (IOException e) {
                 // A process that has exited is no error.
                 if (files.isVisible(process.proc("cmdline"))) {
@@ -146,7 +149,7 @@ public final class EtcdDiscovery {
     public Optional<RancherServer> serverOf(List<Path> paths) {
         for (InstallationKind installation : List.of(InstallationKind.RKE2, InstallationKind.K3S)) {
             try {
-                RancherServer server = new RancherDiscovery(files, root, installation).server();
+                RancherServer server = candidate(installation);
                 Path data = RunningEtcd.below(root, server.directory().resolve("db"));
                 for (Path path : paths) {
                     // etcd's own directory may be a link to another disk.
@@ -154,11 +157,29 @@ public final class EtcdDiscovery {
                         return Optional.of(server);
                     }
                 }
-            } catch (IOException | OperatorException _) {
+            } catch (IOException _) {
                 // This product is not installed, or the user cannot read its files.
             }
         }
         return Optional.empty();
+    }
+
+    /// If the server's settings are unknown, only a path in the usual directory can identify it. A
+    /// rescue must not depend on those settings.
+    private RancherServer candidate(InstallationKind installation) {
+        try {
+            return new RancherDiscovery(files, root, installation).server();
+        } catch (OperatorException _) {
+            return new RancherServer(installation, NodeLayout.UNKNOWN);
+        }
+    }
+
+    /// @param unknown has a reason that completes the subject
+    static OperatorException unknownSettings(String subject, IllegalArgumentException unknown) {
+        return badInput(
+                ErrorCode.DISCOVERY_FAILED,
+                Text.printable(subject + " " + unknown.getMessage()),
+                USE_FLAGS);
     }
 
     private Found fromProcess(RunningEtcd process) throws IOException {
@@ -264,8 +285,15 @@ public final class EtcdDiscovery {
                                                 .formatted(machine)));
                     }
                 }
-                return fromFiles(
-                        new ServerSettings(values), installation, server, _ -> rancher.layout());
+                try {
+                    return fromFiles(
+                            new ServerSettings(values),
+                            installation,
+                            server,
+                            _ -> rancher.layout());
+                } catch (IllegalArgumentException unknown) {
+                    throw unknownSettings(installation.label() + "'s etcd" + where(), unknown);
+                }
             }
             if (exists(server + "/db/state.db")) {
                 throw badInput(
@@ -290,16 +318,39 @@ public final class EtcdDiscovery {
                 var file = root.resolve(location.getKey());
                 try {
                     return fromFiles(
-                            ServerSettings.ofLines(files.read(file)),
+                            settingsIn(file),
                             location.getValue(),
                             location.getKey(),
                             found -> found.layout(Optional.empty()));
+                } catch (IllegalArgumentException unknown) {
+                    throw unknownSettings(file + where(), unknown);
                 } catch (IOException e) {
                     throw AdoptionErrors.unreadable("etcd's settings in", file, e);
                 }
             }
         }
         throw nothingFound(ignored);
+    }
+
+    /// Reads a static pod manifest or an environment file, and any configuration file that it
+    /// names.
+    private ServerSettings settingsIn(Path file) throws IOException {
+        ServerSettings settings;
+        if (file.toString().endsWith(".yaml")) {
+            settings = ServerSettings.ofManifest(files.read(file));
+        } else {
+            var variables = new UnitVariables();
+            // Debian's init script reads the file with a shell, and its unit adds DAEMON_ARGS.
+            variables.readFile(files.read(file).replaceAll("(?m)^[ \\t]*export ", ""));
+            settings =
+                    ServerSettings.of(
+                            variables.ofEtcd(), variables.expand(List.of("$DAEMON_ARGS")));
+        }
+        Optional<String> config = settings.get("config-file");
+        if (config.isEmpty()) {
+            return settings;
+        }
+        return files.readConfig(RunningEtcd.below(root, Path.of("/").resolve(config.get())));
     }
 
     /// @param obstacles why processes were ignored, or could not be listed

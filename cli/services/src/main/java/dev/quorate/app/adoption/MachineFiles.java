@@ -1,6 +1,5 @@
 package dev.quorate.app.adoption;
 
-import dev.quorate.ErrorCode;
 import dev.quorate.manager.release.ExternalCommand;
 import dev.quorate.restore.adopted.ServerSettings;
 
@@ -20,14 +19,13 @@ interface MachineFiles {
     /// Reads a file as UTF-8, and replaces invalid bytes.
     String read(Path file) throws IOException;
 
-    /// Reads the YAML file of etcd's `--config-file`.
+    /// Reads the YAML file of etcd's `--config-file`, or that of k3s or RKE2.
     default ServerSettings readConfig(Path file) throws IOException {
-        return ServerSettings.ofYaml(read(file))
-                .orElseThrow(() ->
-                        AdoptionErrors.badInput(
-                                ErrorCode.DISCOVERY_FAILED,
-                                "etcd's configuration file %s is not valid YAML".formatted(file),
-                                EtcdDiscovery.USE_FLAGS));
+        try {
+            return ServerSettings.ofYaml(read(file), "is not valid YAML");
+        } catch (IllegalArgumentException unknown) {
+            throw EtcdDiscovery.unknownSettings("the configuration file " + file, unknown);
+        }
     }
 
     Path readLink(Path link) throws IOException;

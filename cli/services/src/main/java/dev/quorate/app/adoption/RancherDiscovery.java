@@ -5,19 +5,18 @@ import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.NodeLayout;
 import dev.quorate.manager.spec.RancherServer;
 import dev.quorate.restore.adopted.ServerSettings;
+import dev.quorate.restore.adopted.UnitVariables;
 
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
+import java.nio.file.PathMatcher;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.regex.MatchResult;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /// Reads the unit and the configuration of a k3s or RKE2 server. The process is of no use, because
 /// it overwrites its arguments to hide the server token.
@@ -27,24 +26,31 @@ record RancherDiscovery(
         MachineFiles files, Path root, AdoptedAccess.InstallationKind installation) {
     /// In the order of precedence; see systemd.unit(5).
     private static final List<String> UNIT_DIRECTORIES =
-            List.of("etc/systemd/system", "usr/local/lib/systemd/system", "usr/lib/systemd/system");
+            List.of(
+                    "etc/systemd/system",
+                    "run/systemd/system",
+                    "usr/local/lib/systemd/system",
+                    "usr/lib/systemd/system",
+                    "lib/systemd/system");
 
-    private static final Pattern WORD = Pattern.compile("(?:[^\\s'\"]++|'[^']*+'|\"[^\"]*+\")++");
+    private static final String WILDCARD = ".*[*?\\[].*";
 
     /// Returns the product's defaults if it is not installed.
+    ///
+    /// @throws dev.quorate.OperatorException if a setting cannot be determined
     RancherServer server() {
         try {
             // k3s's installer names the unit k3s-NAME if INSTALL_K3S_NAME is set.
             for (Path file :
                     unitFiles("", installation.label() + "(-[\\w.-]+)?\\.service").reversed()) {
-                String name = file.getFileName().toString();
-                List<String> unit = readUnit(file);
-                if (values(unit, "ExecStart").stream()
-                        .anyMatch(line -> words(line).contains("server"))) {
-                    return configured(Optional.of(name), unit);
+                Optional<RancherServer> server = serverOf(file);
+                if (server.isPresent()) {
+                    return server.get();
                 }
             }
-            return configured(Optional.empty(), List.of());
+            return configured(Optional.empty(), List.of(), new UnitVariables());
+        } catch (IllegalArgumentException unknown) {
+            throw EtcdDiscovery.unknownSettings(installation.label(), unknown);
         } catch (IOException e) {
             Path file =
                     e instanceof FileSystemException at && at.getFile() != null
@@ -55,17 +61,49 @@ record RancherDiscovery(
         }
     }
 
-    private RancherServer configured(Optional<String> name, List<String> unit) throws IOException {
-        Map<String, String> variables = variables(unit);
-        String prefix = installation.name() + "_";
-        String command = String.join(" ", values(unit, "ExecStart"));
-        String expanded =
-                Pattern.compile("\\$\\{?(\\w+)}?")
-                        .matcher(command)
-                        .replaceAll(found -> Matcher.quoteReplacement(valueOf(found, variables)));
-        ServerSettings flags = ServerSettings.of(List.of(), words(expanded));
+    /// Returns empty for an agent, a masked unit, or a unit that only has a similar name.
+    private Optional<RancherServer> serverOf(Path file) throws IOException {
+        String name = file.getFileName().toString();
+        List<String> unit = readUnit(file);
+        List<String> command = UnitVariables.words(String.join(" ", values(unit, "ExecStart")));
+        boolean usual =
+                name.equals(
+                        new RancherServer(installation, NodeLayout.UNKNOWN).unit() + ".service");
+        if (command.isEmpty() || (!usual && !command.contains("server"))) {
+            return Optional.empty();
+        }
+        UnitVariables variables = variables(unit);
+        List<String> arguments = variables.expand(command);
+        if (arguments.contains("server")) {
+            return Optional.of(configured(Optional.of(name), flagsIn(arguments), variables));
+        }
+        if (arguments.contains("agent")) {
+            return Optional.empty();
+        }
+        throw new IllegalArgumentException(
+                "is started by %s, whose ExecStart does not show the server's flags"
+                        .formatted(file));
+    }
+
+    /// Returns the flags with their values. Unlike etcd, k3s and RKE2 accept other words too.
+    private static List<String> flagsIn(List<String> command) {
+        var flags = new ArrayList<String>();
+        boolean expectsValue = false;
+        for (String word : command) {
+            if (expectsValue || ServerSettings.isFlag(word)) {
+                flags.add(word);
+            }
+            expectsValue = ServerSettings.isFlag(word) && !word.contains("=");
+        }
+        return flags;
+    }
+
+    private RancherServer configured(
+            Optional<String> name, List<String> arguments, UnitVariables variables)
+            throws IOException {
+        ServerSettings flags = ServerSettings.of(Map.of(), arguments);
         Optional<Path> configFile =
-                Optional.ofNullable(variables.get(prefix + "CONFIG_FILE"))
+                variable(variables, "CONFIG_FILE")
                         .or(() -> flags.get("config"))
                         .or(() -> flags.get("c"))
                         .map(RancherDiscovery::absolute);
@@ -79,7 +117,7 @@ record RancherDiscovery(
         Optional<Path> data =
                 settings.get("d")
                         .or(() -> settings.get("data-dir"))
-                        .or(() -> Optional.ofNullable(variables.get(prefix + "DATA_DIR")))
+                        .or(() -> variable(variables, "DATA_DIR"))
                         .map(RancherDiscovery::absolute);
         return new RancherServer(
                 installation,
@@ -91,17 +129,28 @@ record RancherDiscovery(
                         joinPort(settings)));
     }
 
+    private Optional<String> variable(UnitVariables variables, String suffix) {
+        return variables.get(installation.name() + "_" + suffix).filter(value -> !value.isEmpty());
+    }
+
     /// Returns the port at which k3s servers join, if it is configured. RKE2's port cannot be
     /// changed.
     private Optional<Integer> joinPort(ServerSettings settings) {
         if (installation != AdoptedAccess.InstallationKind.K3S) {
             return Optional.empty();
         }
-        return settings.get("supervisor-port")
-                .or(() -> settings.get("https-listen-port"))
-                .filter(port -> port.matches("[1-9]\\d{0,4}"))
-                .map(Integer::valueOf)
-                .filter(port -> port <= 65_535);
+        for (String flag : List.of("supervisor-port", "https-listen-port")) {
+            // 0 selects the default.
+            String port = settings.get(flag).orElse("0");
+            if (!port.matches("0|[1-9]\\d{0,4}") || Integer.parseInt(port) > 65_535) {
+                throw new IllegalArgumentException(
+                        "has a %s that is not a port: %s".formatted(flag, port));
+            }
+            if (!port.equals("0")) {
+                return Optional.of(Integer.valueOf(port));
+            }
+        }
+        return Optional.empty();
     }
 
     private Map<String, String> readConfig(Path file) throws IOException {
@@ -112,27 +161,39 @@ record RancherDiscovery(
                 .forEach(all::add);
         var values = new HashMap<String, String>();
         for (Path each : all) {
-            ServerSettings.ofYaml(readIfPresent(each))
-                    .ifPresent(settings -> values.putAll(settings.values()));
+            if (files.exists(each)) {
+                values.putAll(files.readConfig(each).values());
+            }
         }
         return values;
     }
 
-    private Map<String, String> variables(List<String> unit) throws IOException {
-        var assignments = new ArrayList<>(words(String.join(" ", values(unit, "Environment"))));
-        for (String file : values(unit, "EnvironmentFile")) {
-            String text =
-                    readIfPresent(RunningEtcd.below(root, absolute(file.replaceFirst("^-", ""))));
-            text.lines().forEach(line -> assignments.add(String.join(" ", words(line))));
-        }
-        var variables = new HashMap<String, String>();
-        for (String assignment : assignments) {
-            String[] parts = assignment.split("=", 2);
-            if (parts.length == 2 && !parts[1].isEmpty()) {
-                variables.put(parts[0], parts[1]);
+    private UnitVariables variables(List<String> unit) throws IOException {
+        var variables = new UnitVariables();
+        UnitVariables.words(String.join(" ", values(unit, "Environment")))
+                .forEach(variables::assign);
+        for (String pattern : values(unit, "EnvironmentFile")) {
+            for (Path file : matching(absolute(pattern.replaceFirst("^-", "")))) {
+                variables.readFile(readIfPresent(file));
             }
         }
         return variables;
+    }
+
+    /// Expands the wildcards in the name of an environment file.
+    private List<Path> matching(Path pattern) throws IOException {
+        Path file = RunningEtcd.below(root, pattern);
+        if (!pattern.toString().matches(WILDCARD)) {
+            return List.of(file);
+        }
+        if (pattern.resolveSibling("").toString().matches(WILDCARD)) {
+            throw new IllegalArgumentException(
+                    "has a wildcard in the directory of its environment file " + pattern);
+        }
+        PathMatcher name = file.getFileSystem().getPathMatcher("glob:" + file.getFileName());
+        return files.list(file.resolveSibling("")).stream()
+                .filter(entry -> name.matches(entry.getFileName()))
+                .toList();
     }
 
     /// Returns the lines of a unit and its drop-ins, with continuation lines joined.
@@ -145,7 +206,8 @@ record RancherDiscovery(
         return text.toString()
                 .replaceAll("(?m)^[ \\t]*[#;].*\\n", "")
                 .replace("\\\n", " ")
-                .replace("%N", name.replaceFirst("\\.service$", ""))
+                .replaceAll("%[Np]", name.replaceFirst("\\.service$", ""))
+                .replace("%n", name)
                 .lines()
                 .toList();
     }
@@ -185,20 +247,11 @@ record RancherDiscovery(
         return values;
     }
 
-    /// Expands a variable. An empty `${NAME}` remains an argument, and an empty `$NAME` does not.
-    private static String valueOf(MatchResult reference, Map<String, String> variables) {
-        String value = variables.getOrDefault(reference.group(1), "");
-        return value.isEmpty() && reference.group().endsWith("}") ? "''" : value;
-    }
-
-    private static List<String> words(String line) {
-        return WORD.matcher(line)
-                .results()
-                .map(word -> word.group().replaceAll("['\"]", ""))
-                .toList();
-    }
-
     private static Path absolute(String path) {
+        if (path.matches("(?s).*%[A-Za-z].*")) {
+            throw new IllegalArgumentException(
+                    "has a specifier of systemd that Quorate cannot resolve in " + path);
+        }
         return Path.of("/").resolve(Text.printable(path)).normalize();
     }
 }

@@ -1,6 +1,7 @@
 package dev.quorate.app.adoption;
 
 import dev.quorate.restore.adopted.ServerSettings;
+import dev.quorate.restore.adopted.UnitVariables;
 
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -19,6 +20,8 @@ import java.util.stream.Stream;
 record RunningEtcd(MachineFiles files, Path root, long pid, List<String> command) {
     /// `UID_MIN` in login.defs(5).
     private static final long FIRST_LOGIN_UID = 1000;
+
+    private static final String DATA_DIR = "--data-dir=";
 
     private static final Pattern UNIT =
             Pattern.compile("(?m)^\\d+:[^:\\n]*:(?:/[^/\\n]+\\.slice)+/([\\w@:.-]+\\.service)$");
@@ -63,12 +66,17 @@ record RunningEtcd(MachineFiles files, Path root, long pid, List<String> command
         return root.resolve("proc").resolve(Long.toString(pid)).resolve(name);
     }
 
+    private List<String> arguments() {
+        return command.subList(1, command.size());
+    }
+
     /// Returns whether Quorate started this process. It keeps a record next to each data directory.
     boolean isManaged() {
-        return ServerSettings.of(List.of(), command)
-                .get("data-dir")
-                .filter(data -> files.isVisible(inside(Path.of(data + ".quorate.json"))))
-                .isPresent();
+        // Any user can start such a process, so its other arguments must not matter.
+        return arguments().stream()
+                .filter(argument -> argument.startsWith(DATA_DIR))
+                .map(argument -> argument.substring(DATA_DIR.length()))
+                .anyMatch(data -> files.isVisible(inside(Path.of(data + ".quorate.json"))));
     }
 
     /// Returns whether this process belongs to root, a system account or the current user, or is
@@ -146,7 +154,9 @@ record RunningEtcd(MachineFiles files, Path root, long pid, List<String> command
     /// Reads the settings of the process from its configuration file, or else from its flags and
     /// environment. With a configuration file, etcd ignores all other flags and variables.
     ServerSettings settings() throws IOException {
-        var settings = ServerSettings.of(strings(files.read(proc("environ"))), command);
+        var variables = new UnitVariables();
+        strings(files.read(proc("environ"))).forEach(variables::assign);
+        var settings = ServerSettings.of(variables.ofEtcd(), arguments());
         var file = settings.get("config-file");
         if (file.isEmpty()) {
             return settings;

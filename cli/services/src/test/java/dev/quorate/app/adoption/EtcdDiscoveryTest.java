@@ -15,6 +15,8 @@ import dev.quorate.manager.spec.RancherServer;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.net.URI;
@@ -241,6 +243,61 @@ class EtcdDiscoveryTest {
     }
 
     @Test
+    void readsTheCommandOfK3sFromAVariable() throws Exception {
+        write("/srv/k3s/server/db/etcd/member/snap/db", "");
+        write(
+                "/lib/systemd/system/k3s.service",
+                "EnvironmentFile=/etc/%p/*.env\nExecStart=/bin/k3s $ARGS");
+        write("/etc/k3s/a.env", "ARGS=\"server server --disable a b --data-dir \\\"/srv/k3s\\\"\"");
+        write("/etc/rancher/k3s/config.yaml", "supervisor-port: 0\nhttps-listen-port: 7443");
+
+        RancherServer server = discover().spec().rancher().orElseThrow();
+
+        assertThat(server.dataDir()).hasToString("/srv/k3s");
+        assertThat(server.joinPort()).isEqualTo(7443);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    /etc/rancher/k3s/config.yaml    | data-dir: [                                     | config.yaml is not valid YAML
+                    /etc/rancher/k3s/config.yaml    | https-listen-port: auto                         | is not a port: auto
+                    /etc/systemd/system/k3s.service | ExecStart=/opt/start-k3s.sh                     | does not show the server's flags
+                    /etc/systemd/system/k3s.service | ExecStart=/bin/k3s server -d %S/k3s             | cannot resolve in %S/k3s
+                    /etc/systemd/system/k3s.service | ExecStart=/bin/k3s server -d ${STATE_DIRECTORY} | uses the variable STATE_DIRECTORY
+                    """)
+    void usesNoDefaultOfK3sForASettingThatItCannotRead(String file, String text, String problem)
+            throws Exception {
+        write(installRancher("k3s") + "db/etcd/member/snap/db", "");
+        write(file, text);
+
+        var error = catchThrowableOfType(OperatorException.class, this::discover);
+
+        assertThat(error).hasMessageContaining(problem);
+        assertThat(error.code()).isEqualTo(ErrorCode.DISCOVERY_FAILED);
+    }
+
+    @Test
+    void readsTheArgumentsAndTheConfigurationOfAStoppedEtcd() throws Exception {
+        write("/etc/default/etcd", "DAEMON_ARGS=\"--config-file /etc/etcd.yml\"");
+        write("/etc/etcd.yml", "listen-client-urls: http://127.0.0.1:4001");
+        assertThat(discover().spec().endpoints())
+                .containsExactly(URI.create("http://127.0.0.1:4001"));
+
+        String manifest = "{\"spec\": {\"containers\": [{\"command\": [%s]}]}}";
+        write(
+                "/etc/kubernetes/manifests/etcd.yaml",
+                manifest.formatted("etcd, '--listen-client-urls=http://:4002'"));
+        assertThat(discover().spec().endpoints())
+                .containsExactly(URI.create("http://127.0.0.1:4002"));
+
+        write("/etc/kubernetes/manifests/etcd.yaml", manifest.formatted("/start.sh"));
+        assertThatThrownBy(this::discover).hasMessageContaining("etcd.yaml does not have etcd");
+    }
+
+    @Test
     void recordsTheSupervisorAndTheDataDirectoryOfK0s() throws Exception {
         write("/var/lib/k0s/etcd/member/snap/db", "");
         process(80, "SYSTEMD_EXEC_PID=80", "k0s controller");
@@ -348,6 +405,7 @@ class EtcdDiscoveryTest {
         write("/etc/systemd/system/k3s-a.service", "ExecStart=/bin/k3s server -d /srv/a");
         Path k3s = write("/srv/a/server/db/etcd/member/snap/db", "");
         Path rke2 = write(installRancher("rke2") + "db/snapshots/etcd-snapshot-1", "");
+        write("/etc/rancher/rke2/config.yaml", "token: [");
         var discovery = new EtcdDiscovery(root);
 
         assertThat(discovery.serverOf(List.of(k3s)).map(RancherServer::stopCommand))

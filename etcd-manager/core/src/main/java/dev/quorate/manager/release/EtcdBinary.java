@@ -32,7 +32,7 @@ public enum EtcdBinary {
     }
 
     /// Parses the output of this program's version command.
-    Optional<EtcdVersion> versionIn(String output) {
+    public Optional<EtcdVersion> versionIn(String output) {
         return output.lines()
                 .filter(line -> line.startsWith(versionLabel))
                 .findFirst()

@@ -2,26 +2,31 @@ package dev.quorate.restore.adopted;
 
 import dev.quorate.net.Urls;
 
+import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// The configuration of an etcd server, by flag name without dashes.
+///
+/// A setting that cannot be read never counts as absent, because etcd's default would take its
+/// place. Methods then throw [IllegalArgumentException] with a reason that completes "it".
 public record ServerSettings(Map<String, String> values) {
-    private static final Pattern VARIABLE =
-            Pattern.compile("\\s*(?:export )?ETCD_(\\w+)=([\"']?)(.*?)\\2\\s*");
-    private static final Pattern FLAG = Pattern.compile("--?([\\w-]+)(?:=(.*))?");
+    static final String VARIABLE_PREFIX = "ETCD_";
+
+    private static final Pattern FLAG = Pattern.compile("(?s)--?([\\w.-]+)(?:=(.*))?");
 
     /// Go gives the next argument to a flag that is not a boolean, even if it starts with a hyphen.
     private static final Pattern WITH_VALUE =
@@ -32,76 +37,124 @@ public record ServerSettings(Map<String, String> values) {
         return argument.matches("(?s)--?[A-Za-z].*");
     }
 
-    /// Reads `ETCD_*` variables and arguments. Arguments take precedence.
-    public static ServerSettings of(List<String> variables, List<String> arguments) {
+    /// Reads `ETCD_*` variables and the arguments after the program. Arguments take precedence.
+    public static ServerSettings of(Map<String, String> variables, List<String> arguments) {
         var values = new HashMap<String, String>();
-        for (var line : variables) {
-            var variable = VARIABLE.matcher(line);
-            if (variable.matches()) {
-                values.put(
-                        variable.group(1).toLowerCase(Locale.ROOT).replace('_', '-'),
-                        variable.group(3));
+        variables.forEach((name, value) -> {
+            if (name.startsWith(VARIABLE_PREFIX)) {
+                String flag = name.substring(VARIABLE_PREFIX.length());
+                values.put(flag.toLowerCase(Locale.ROOT).replace('_', '-'), value);
             }
-        }
+        });
         for (var i = 0; i < arguments.size(); i++) {
             var flag = FLAG.matcher(arguments.get(i));
-            if (flag.matches()) {
-                String name = flag.group(1);
-                boolean needsValue = WITH_VALUE.matcher(name).matches();
-                if (flag.group(2) != null) {
-                    values.put(name, flag.group(2));
-                } else if (i + 1 < arguments.size()
-                        && (needsValue || !isFlag(arguments.get(i + 1)))) {
-                    i++;
-                    values.put(name, arguments.get(i));
-                } else {
-                    values.put(name, needsValue ? "" : "true");
+            if (!flag.matches()) {
+                // Empty arguments at the end hide no setting.
+                if (String.join("", arguments.subList(i, arguments.size())).isEmpty()) {
+                    break;
                 }
+                throw new IllegalArgumentException(
+                        "has an argument that is neither a flag nor its value (number %d)"
+                                .formatted(i + 1));
+            }
+            String name = flag.group(1);
+            boolean needsValue = WITH_VALUE.matcher(name).matches();
+            if (flag.group(2) != null) {
+                values.put(name, flag.group(2));
+            } else if (i + 1 < arguments.size() && (needsValue || !isFlag(arguments.get(i + 1)))) {
+                i++;
+                values.put(name, arguments.get(i));
+            } else {
+                values.put(name, needsValue ? "" : "true");
             }
         }
         return new ServerSettings(values);
     }
 
-    /// Reads a file of variables, or a static pod manifest with one argument per line.
-    public static ServerSettings ofLines(String text) {
-        var lines = text.lines().toList();
-        var arguments = new ArrayList<String>();
-        boolean afterBareFlag = false;
-        for (String line : lines) {
-            String word = line.replaceAll("^\\s*- |[\"']", "").strip();
-            if (word.startsWith("--") || (afterBareFlag && line.strip().startsWith("- "))) {
-                arguments.add(word);
-            }
-            afterBareFlag = word.matches("--[\\w-]+");
+    /// Reads the command, the arguments and the variables of a static pod's first container.
+    public static ServerSettings ofManifest(String text) {
+        List<?> containers =
+                list(mapping(load(text, "is not valid YAML")).get("spec"), "containers");
+        if (containers.isEmpty()) {
+            throw new IllegalArgumentException("has no container");
         }
-        return of(lines, arguments);
+        Object container = containers.getFirst();
+        var variables = new HashMap<String, String>();
+        for (Object entry : list(container, "env")) {
+            Map<?, ?> variable = mapping(entry);
+            String name = scalar(variable.get("name"));
+            if (name.startsWith(VARIABLE_PREFIX) && variable.containsKey("valueFrom")) {
+                throw new IllegalArgumentException("sets %s with valueFrom".formatted(name));
+            }
+            variables.put(name, scalar(variable.get("value")));
+        }
+        List<String> arguments =
+                Stream.of("command", "args")
+                        .flatMap(field -> list(container, field).stream())
+                        .map(ServerSettings::scalar)
+                        .dropWhile(word -> !word.matches("(\\S*/)?etcd[\\w.-]*"))
+                        .toList();
+        if (arguments.isEmpty()) {
+            throw new IllegalArgumentException("does not have etcd as a word of its command");
+        }
+        return of(variables, arguments.subList(1, arguments.size()));
     }
 
-    /// Reads the YAML file of `--config-file`.
+    /// Reads the YAML file of etcd's `--config-file`, or a configuration file of k3s or RKE2.
     ///
-    /// @return empty if the text is not valid YAML
-    public static Optional<ServerSettings> ofYaml(String text) {
-        var values = new HashMap<String, String>();
-        try {
-            var load = new Load(LoadSettings.builder().setAllowDuplicateKeys(true).build());
-            if (load.loadFromString(text) instanceof Map<?, ?> top) {
-                var client =
-                        top.get("client-transport-security") instanceof Map<?, ?> map
-                                ? map
-                                : Map.of();
-                if (top.get("peer-transport-security") instanceof Map<?, ?> peer) {
-                    peer.forEach((key, value) ->
-                            values.put("peer-" + key, value == null ? "" : value.toString()));
-                }
-                for (var map : List.<Map<?, ?>>of(top, client)) {
-                    map.forEach((key, value) ->
-                            values.put(String.valueOf(key), value == null ? "" : value.toString()));
-                }
-            }
-        } catch (YamlEngineException e) {
-            return Optional.empty();
+    /// @param problem the reason for a text that is not a YAML mapping
+    public static ServerSettings ofYaml(String text, String problem) {
+        Object document = load(text, problem);
+        if (document != null && !(document instanceof Map)) {
+            throw new IllegalArgumentException(problem);
         }
-        return Optional.of(new ServerSettings(values));
+        Map<String, @Nullable Object> top = mapping(document);
+        var values = new HashMap<String, String>();
+        mapping(top.get("peer-transport-security"))
+                .forEach((key, value) -> values.put("peer-" + key, scalar(value)));
+        top.forEach((key, value) -> values.put(key, scalar(value)));
+        mapping(top.get("client-transport-security"))
+                .forEach((key, value) -> values.put(key, scalar(value)));
+        return new ServerSettings(values);
+    }
+
+    private static @Nullable Object load(String text, String problem) {
+        try {
+            Iterator<Object> documents =
+                    new Load(LoadSettings.builder().setAllowDuplicateKeys(true).build())
+                            .loadAllFromString(text)
+                            .iterator();
+            // etcd and the kubelet read only the first document.
+            return documents.hasNext() ? documents.next() : null;
+        } catch (YamlEngineException _) {
+            // The parser's message quotes the text, which may have a password.
+            throw new IllegalArgumentException(problem);
+        }
+    }
+
+    /// Returns the entries of a mapping, with those that `<<` merges into it. Go's parser reads
+    /// YAML 1.1, which has that key.
+    private static Map<String, @Nullable Object> mapping(@Nullable Object node) {
+        Map<String, @Nullable Object> entries = new HashMap<>();
+        if (node instanceof Map<?, ?> map) {
+            Object merged = map.get("<<");
+            if (merged instanceof List<?> several) {
+                several.reversed().forEach(each -> entries.putAll(mapping(each)));
+            } else {
+                entries.putAll(mapping(merged));
+            }
+            map.forEach((key, value) -> entries.put(String.valueOf(key), value));
+            entries.remove("<<");
+        }
+        return entries;
+    }
+
+    private static List<?> list(@Nullable Object node, String key) {
+        return mapping(node).get(key) instanceof List<?> list ? list : List.of();
+    }
+
+    private static String scalar(@Nullable Object node) {
+        return node == null ? "" : node.toString();
     }
 
     public Optional<String> get(String name) {
@@ -111,7 +164,14 @@ public record ServerSettings(Map<String, String> values) {
     /// Returns the HTTP and HTTPS URLs of a setting, without Unix sockets.
     public List<URI> urls(String name) {
         return Arrays.stream(get(name).orElse("http://localhost:2379").split(",", -1))
-                .flatMap(text -> url(text.strip()).stream())
+                .map(String::strip)
+                .filter(text -> !text.matches("unixs?:.*"))
+                .map(text ->
+                        url(text)
+                                .orElseThrow(() ->
+                                        new IllegalArgumentException(
+                                                "has a URL in --%s that Quorate cannot parse"
+                                                        .formatted(name))))
                 .toList();
     }
 
@@ -134,7 +194,8 @@ public record ServerSettings(Map<String, String> values) {
         return get("trusted-ca-file").isPresent() || enabled("client-cert-auth");
     }
 
+    /// Returns whether a boolean is set to anything but one of Go's or YAML's words for false.
     public boolean enabled(String flag) {
-        return get(flag).filter(value -> value.matches("(?i)true|t|1")).isPresent();
+        return get(flag).filter(value -> !value.matches("(?i)false|f|0|no|n|off")).isPresent();
     }
 }

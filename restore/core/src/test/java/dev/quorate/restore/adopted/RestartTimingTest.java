@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.util.List;
+
 class RestartTimingTest {
     @ParameterizedTest
     @CsvSource(
@@ -22,8 +24,12 @@ class RestartTimingTest {
             })
     void followsTheElectionTimeoutAndTheCorruptionCheck(
             String settings, int members, long seconds) {
-        RestartTiming timing =
-                RestartTiming.of(ServerSettings.ofLines(settings.replace(' ', '\n')));
+        var variables = new UnitVariables();
+        List<String> words = UnitVariables.words(settings);
+        words.forEach(variables::assign);
+        List<String> flags = words.stream().filter(ServerSettings::isFlag).toList();
+
+        RestartTiming timing = RestartTiming.of(ServerSettings.of(variables.ofEtcd(), flags));
 
         assertThat(timing.expectedWait(members)).hasSeconds(seconds);
     }

@@ -25,28 +25,32 @@ public record EtcdManifest(String text, EtcdNode.Member member, String dataDir, 
     ///   manifest"
     static EtcdManifest parse(String text) {
         var pod = StaticPod.parse(text).orElseThrow(() -> unusable("does not declare a pod"));
-        for (var unsupported : List.of("config-file", "wal-dir", "force-new-cluster")) {
-            if (text.matches("(?s).*\\R *- +[\"']?--" + unsupported + "\\b.*")) {
+        ServerSettings settings = ServerSettings.ofManifest(text);
+        for (var unsupported : List.of("config-file", "wal-dir")) {
+            if (settings.get(unsupported).isPresent()) {
                 throw unusable("has --" + unsupported);
             }
+        }
+        if (settings.enabled("force-new-cluster")) {
+            throw unusable("has --force-new-cluster");
         }
         var tag = TAG.matcher(pod.image());
         var version =
                 tag.find() ? EtcdVersion.reported(tag.group(1)) : Optional.<EtcdVersion>empty();
-        var ca = required(pod, "trusted-ca-file");
+        var ca = required(pod, settings, "trusted-ca-file");
         var directory = ca.substring(0, Math.max(0, ca.lastIndexOf('/')));
         var manifest =
                 new EtcdManifest(
                         text,
                         new EtcdNode.Member(
-                                required(pod, "name"),
-                                required(pod, "initial-advertise-peer-urls"),
-                                List.of(required(pod, "initial-cluster").split(",")),
+                                required(pod, settings, "name"),
+                                required(pod, settings, "initial-advertise-peer-urls"),
+                                List.of(required(pod, settings, "initial-cluster").split(",")),
                                 Optional.empty(),
                                 version.orElseThrow(
                                         () -> unusable("has no etcd version in its image tag")),
-                                RestartTiming.of(ServerSettings.ofLines(text))),
-                        pod.hostPath(required(pod, "data-dir"))
+                                RestartTiming.of(settings)),
+                        pod.hostPath(required(pod, settings, "data-dir"))
                                 .orElseThrow(() -> unusable("mounts no hostPath at --data-dir")),
                         pod.hostPath(directory).orElse(directory)
                                 + ca.substring(directory.length()));
@@ -65,15 +69,21 @@ public record EtcdManifest(String text, EtcdNode.Member member, String dataDir, 
                         .replaceAll(
                                 "$1--initial-cluster=%s$2$1--initial-cluster-state=existing$2"
                                         .formatted(Matcher.quoteReplacement(initialCluster)));
-        return StaticPod.parse(edited)
-                .filter(pod -> pod.flag("initial-cluster").equals(Optional.of(initialCluster)))
-                .filter(pod -> pod.flag("initial-cluster-state").equals(Optional.of("existing")))
-                .map(_ -> edited)
-                .orElseThrow(() -> unusable("has no --initial-cluster on a line of its own"));
+        ServerSettings settings = ServerSettings.ofManifest(edited);
+        if (!settings.get("initial-cluster").equals(Optional.of(initialCluster))
+                || !settings.get("initial-cluster-state").equals(Optional.of("existing"))) {
+            throw unusable("has no --initial-cluster on a line of its own");
+        }
+        return edited;
     }
 
-    private static String required(StaticPod pod, String flag) {
-        return pod.flag(flag).orElseThrow(() -> unusable("has no --" + flag));
+    /// Requires kubeadm's form `--flag=value`, by which `kubeadm.sh` recognizes the process.
+    private static String required(StaticPod pod, ServerSettings settings, String flag) {
+        String value = settings.get(flag).orElseThrow(() -> unusable("has no --" + flag));
+        if (!pod.flag(flag).equals(Optional.of(value))) {
+            throw unusable("does not set --%s as --%s=VALUE in its command".formatted(flag, flag));
+        }
+        return value;
     }
 
     private static IllegalArgumentException unusable(String reason) {

@@ -341,7 +341,10 @@ public record KubeadmNode(AdoptedNode shell, EtcdManifest manifest, boolean runs
                 embedded(text, "client-certificate")
                         .map(pem -> pem + embedded(text, "client-key").orElse(""));
         var tls = Tls.context(file, embedded(text, "certificate-authority"), client);
-        var server = setting(text, "server").orElse("https://" + shell.host().address() + ":6443");
+        var server = setting(text, "server").orElse("");
+        if (server.isEmpty()) {
+            return "the node has no kubectl, and Quorate finds no server in " + file;
+        }
         if (!Urls.isStandard(Urls.host(URI.create(server)))) {
             return "the node has no kubectl, and Quorate cannot use the host name in " + server;
         }

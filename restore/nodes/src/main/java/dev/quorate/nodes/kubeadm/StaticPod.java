@@ -1,11 +1,14 @@
 package dev.quorate.nodes.kubeadm;
 
+import dev.quorate.restore.adopted.ServerSettings;
+
 import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,11 +43,10 @@ record StaticPod(Map<?, ?> fields) {
         return String.valueOf(get(container(), "image"));
     }
 
-    /// Returns the value of the last `--name=value` in the container's command.
+    /// Returns the value of the last `--name=value` in the container's command and arguments.
     Optional<String> flag(String name) {
         var prefix = "--" + name + "=";
-        return list(container(), "command").stream()
-                .map(String::valueOf)
+        return words().stream()
                 .filter(word -> word.startsWith(prefix))
                 .reduce((_, last) -> last)
                 .map(word -> word.substring(prefix.length()));
@@ -67,11 +69,28 @@ record StaticPod(Map<?, ?> fields) {
 
     /// Returns the container's flags as `name=value`, in their order.
     List<String> flags() {
+        List<String> words = words();
+        var flags = new ArrayList<String>();
+        for (int i = 0; i < words.size(); i++) {
+            if (!words.get(i).startsWith("--")) {
+                continue;
+            }
+            String flag = words.get(i).substring(2);
+            if (flag.contains("=")) {
+                flags.add(flag);
+            } else if (i + 1 < words.size() && !ServerSettings.isFlag(words.get(i + 1))) {
+                flags.add(flag + "=" + words.get(i + 1));
+            } else {
+                flags.add(flag + "=true");
+            }
+        }
+        return flags;
+    }
+
+    private List<String> words() {
         return Stream.of("command", "args")
                 .flatMap(key -> list(container(), key).stream())
                 .map(String::valueOf)
-                .filter(word -> word.startsWith("--"))
-                .map(word -> word.substring(2) + (word.contains("=") ? "" : "=true"))
                 .toList();
     }
 

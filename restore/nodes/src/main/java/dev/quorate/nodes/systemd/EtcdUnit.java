@@ -1,44 +1,32 @@
 package dev.quorate.nodes.systemd;
 
 import dev.quorate.manager.host.ssh.AdoptedNode;
+import dev.quorate.manager.host.ssh.UnitProperties;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.adopted.EtcdNode;
 import dev.quorate.restore.adopted.RestartTiming;
 import dev.quorate.restore.adopted.ServerSettings;
+import dev.quorate.restore.adopted.UnitVariables;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.regex.MatchResult;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /// The properties of a service that runs etcd, as `describe` in `systemd.sh` prints them. Methods
 /// throw [IllegalArgumentException] with the reason why the unit cannot be restored, which
 /// completes "it".
 ///
-/// The rules are those of systemd.exec(5) and systemd.service(5). Variables can hold passwords, so
-/// no message repeats them.
-record EtcdUnit(Map<String, List<String>> properties) {
+/// Variables can hold passwords, so no message repeats them.
+record EtcdUnit(UnitProperties properties) {
     private static final Pattern COMMAND =
             Pattern.compile("\\{ path=(.*?) ; argv\\[]=\\S+(.*?) ; ignore_errors=.*");
 
     /// The form of Red Hat's packages.
     private static final Pattern SHELL =
             Pattern.compile(" -c (?:GOMAXPROCS=\\S+ )?(?:exec )?(/\\S*/etcd)((?: [^;&|`(<>]*)?)");
-
-    private static final Pattern WORD = Pattern.compile("(?:\"(?:\\\\.|[^\"])*\"|'[^']*'|\\S)+");
-    private static final Pattern QUOTED = Pattern.compile("\"((?:\\\\.|[^\"])*)\"|'([^']*)'");
-    private static final Pattern ASSIGNMENT =
-            Pattern.compile(
-                    "(?m)^[ \\t]*(\\w+)[ \\t]*=[ \\t]*(?:\"([^\"]*)\"|'([^']*)'|(.*?))[ \\t]*$");
-    private static final Pattern REFERENCE =
-            Pattern.compile("\\$\\$|\\$\\{(\\w+)}|(?<!\\S)\\$(\\w+)(?!\\S)");
 
     /// With these, etcd may see other files or variables than Quorate does, or something else
     /// starts and stops with it.
@@ -53,24 +41,12 @@ record EtcdUnit(Map<String, List<String>> properties) {
                     "TriggeredBy");
 
     static EtcdUnit parse(String output) {
-        return new EtcdUnit(
-                output.lines()
-                        .map(line -> line.split("=", 2))
-                        .filter(fields -> fields.length == 2 && !fields[1].isEmpty())
-                        .collect(
-                                Collectors.groupingBy(
-                                        fields -> fields[0],
-                                        Collectors.mapping(
-                                                fields -> fields[1], Collectors.toList()))));
-    }
-
-    private List<String> all(String property) {
-        return properties.getOrDefault(property, List.of());
+        return new EtcdUnit(UnitProperties.parse(output));
     }
 
     /// Returns an empty string for a property that is not set.
     String get(String property) {
-        return String.join("\n", all(property));
+        return properties.get(property);
     }
 
     static void require(boolean condition, String otherwise) {
@@ -80,7 +56,7 @@ record EtcdUnit(Map<String, List<String>> properties) {
     }
 
     String user() {
-        return all("User").isEmpty() ? "root" : get("User");
+        return get("User").isEmpty() ? "root" : get("User");
     }
 
     /// Returns the program in group 1, and its arguments in group 2.
@@ -109,53 +85,36 @@ record EtcdUnit(Map<String, List<String>> properties) {
 
     /// Returns the flags and variables with which systemd would start etcd now.
     ServerSettings settings() {
-        UNSUPPORTED.forEach(property -> require(all(property).isEmpty(), "has " + property));
+        UNSUPPORTED.forEach(property -> require(get(property).isEmpty(), "has " + property));
         require(!get("DynamicUser").equals("yes"), "has DynamicUser");
         require(
-                all("MissingFile").isEmpty(),
+                get("MissingFile").isEmpty(),
                 "needs %s, which is missing".formatted(get("MissingFile")));
-        var variables = new HashMap<String, String>();
-        words(get("Environment")).stream()
-                .map(word -> word.split("=", 2))
-                .filter(pair -> pair.length == 2)
-                .forEach(pair -> variables.put(pair[0], pair[1]));
-        for (var file : all("Variables")) {
-            var text =
-                    AdoptedNode.decoded(file)
-                            .replace("\r", "")
-                            .replaceAll("(?m)^[ \\t]*[#;].*", "")
-                            .replaceAll("\\\\\\R", "");
-            ASSIGNMENT
-                    .matcher(text)
-                    .results()
-                    .forEach(found ->
-                            variables.put(
-                                    found.group(1),
-                                    Stream.of(2, 3, 4)
-                                            .flatMap(group -> Stream.ofNullable(found.group(group)))
-                                            .findFirst()
-                                            .orElseThrow()));
-        }
-        return ServerSettings.of(
-                variables.entrySet().stream().map(Object::toString).toList(), arguments(variables));
-    }
-
-    /// Expands the command line. `${NAME}` stays within one argument, even if it is empty, and
-    /// `$NAME` is split into words.
-    private List<String> arguments(Map<String, String> variables) {
+        UnitVariables variables = variables();
         MatchResult command = command();
         if (command.group().startsWith(" -c ")) {
-            return words(expanded(command.group(2), variables));
+            return ServerSettings.of(
+                    variables.ofEtcd(), variables.expandShellCommand(command.group(2)));
         }
-        var arguments = new ArrayList<String>();
-        for (String argument : unjoined(command.group(2))) {
-            if (argument.matches("\\$\\w+")) {
-                arguments.addAll(words(expanded(argument, variables)));
+        return ServerSettings.of(variables.ofEtcd(), variables.expand(unjoined(command.group(2))));
+    }
+
+    private UnitVariables variables() {
+        var variables = new UnitVariables();
+        for (String assignment : properties.all("DefaultVariable")) {
+            String[] parts = assignment.split("=", 2);
+            // systemctl quotes a value that has a special character.
+            if (parts.length == 2 && parts[1].matches("\\$'.*|\".*")) {
+                variables.setUnknown(
+                        parts[0],
+                        "comes from systemd's own environment and has special characters");
             } else {
-                arguments.add(expanded(argument, variables));
+                variables.assign(assignment);
             }
         }
-        return arguments;
+        properties.list("Environment").forEach(variables::assign);
+        properties.all("Variables").forEach(file -> variables.readFile(AdoptedNode.decoded(file)));
+        return variables;
     }
 
     /// Splits the arguments that `systemctl show` has unquoted and joined with single spaces. etcd
@@ -173,33 +132,6 @@ record EtcdUnit(Map<String, List<String>> properties) {
             }
         }
         return arguments;
-    }
-
-    private static String expanded(String text, Map<String, String> variables) {
-        return REFERENCE
-                .matcher(text)
-                .replaceAll(found -> {
-                    if (found.group().equals("$$")) {
-                        return "\\$";
-                    }
-                    String name = found.group(found.group(1) == null ? 2 : 1);
-                    return Matcher.quoteReplacement(variables.getOrDefault(name, ""));
-                });
-    }
-
-    private static List<String> words(String text) {
-        return WORD.matcher(text).results().map(word -> unquoted(word.group())).toList();
-    }
-
-    private static String unquoted(String word) {
-        return QUOTED.matcher(word)
-                .replaceAll(found -> {
-                    if (found.group(1) == null) {
-                        return "$2";
-                    }
-                    return Matcher.quoteReplacement(
-                            found.group(1).replaceAll("\\\\([\"\\\\$`])", "$1"));
-                });
     }
 
     /// Returns the absolute form of a path in etcd's settings.

@@ -7,6 +7,7 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.host.ssh.AdoptedNode;
+import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.adopted.EtcdNode;
@@ -58,25 +59,15 @@ public record SystemdNode(
             // An alias would lose its drop-in if the unit were disabled.
             EtcdUnit.require(unit.get("Id").equals(name), "is an alias of " + unit.get("Id"));
             var program = unit.program();
-            var version =
-                    shell.call("run " + program, "version", program, unit.user())
-                            .lines()
-                            .findFirst()
-                            .flatMap(line ->
-                                    EtcdVersion.reported(line.replaceFirst("^etcd Version: ", "")));
-            EtcdUnit.require(
-                    version.isPresent(),
-                    "runs %s, which is not etcd itself; a script may start a container"
-                            .formatted(program));
+            EtcdVersion version = version(shell, program, unit.user());
             var settings = unit.settings();
             var file = settings.get("config-file");
             if (file.isPresent()) {
                 // With a configuration file, etcd ignores all other flags and variables.
                 settings =
-                        ServerSettings.ofYaml(shell.read(unit.resolve(file.get())))
-                                .orElseThrow(() ->
-                                        new IllegalArgumentException(
-                                                "has a --config-file that is not valid YAML"));
+                        ServerSettings.ofYaml(
+                                shell.read(unit.resolve(file.get())),
+                                "has a --config-file that is not valid YAML");
             }
             var located = shell.with(unit.layout(settings));
             var other = located.call("inspect " + name, "other_files", name);
@@ -89,7 +80,7 @@ public record SystemdNode(
                     "uses %s, which is a symbolic link or a mount point".formatted(fixed));
             return new SystemdNode(
                     located,
-                    EtcdUnit.member(settings, version.orElseThrow()),
+                    EtcdUnit.member(settings, version),
                     name,
                     settings.urls("advertise-client-urls").stream().map(URI::toString).toList(),
                     settings.get("peer-cert-file").map(unit::absolute),
@@ -102,6 +93,22 @@ public record SystemdNode(
         } catch (IllegalArgumentException unusable) {
             throw refusal(shell, name, "it " + unusable.getMessage());
         }
+    }
+
+    private static EtcdVersion version(AdoptedNode shell, String program, String user)
+            throws IOException, InterruptedException {
+        String output = shell.call("run " + program, "version", program, user);
+        EtcdUnit.require(
+                !output.isEmpty(),
+                "runs %s, which is not etcd itself; a script may start a container"
+                        .formatted(program));
+        return EtcdBinary.ETCD
+                .versionIn(output)
+                .orElseThrow(() ->
+                        new IllegalArgumentException(
+                                "runs %s, whose --version names no release of etcd: %s"
+                                        .formatted(
+                                                program, output.lines().findFirst().orElse(""))));
     }
 
     /// Returns the error for a unit that has to be restored and repaired by hand.

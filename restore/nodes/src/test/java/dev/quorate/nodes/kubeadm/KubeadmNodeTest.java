@@ -119,6 +119,10 @@ class KubeadmNodeTest {
         "--name=cp1, --name=../x, has an unusable --name",
         "--name=cp1, --wal-dir=/wal, has --wal-dir",
         "--initial-cluster-token=first, --force-new-cluster, has --force-new-cluster",
+        "'    image:', '    args: [-wal-dir, /wal]\n    image:', has --wal-dir",
+        "'    image:', '    env: [{name: ETCD_WAL_DIR, value: /wal}]\n    image:', has --wal-dir",
+        "'    image:', '    args: [--data-dir=/tmp]\n    image:', mounts no hostPath",
+        "'    image:', '    args: [--data-dir, /tmp]\n    image:', does not set --data-dir as",
         "--initial-cluster=cp1, --discovery=cp1, has no --initial-cluster",
         "--data-dir=/var/lib/etcd, --data-dir=/tmp, mounts no hostPath",
         "etcd:3.5.21-0, etcd, has no etcd version",
@@ -128,6 +132,15 @@ class KubeadmNodeTest {
         files.put(DIRECTORY + "etcd.yaml", ETCD.replace(from, to));
 
         assertRefused(ErrorCode.CONTROL_PLANE_INVALID, "etcd.yaml on node cp1 " + problem);
+    }
+
+    @Test
+    void findsAFileThatAFlagNamesInItsNextWord() {
+        String flag = "    - --peer-cert-file\n    - /etc/kubernetes/pki/etcd/peer.crt\n";
+
+        StaticPod pod = StaticPod.parse(ETCD.replace(OWN, OWN + flag)).orElseThrow();
+
+        assertThat(pod.flagPaths("peer-cert-file")).containsExactly("/pki/peer.crt");
     }
 
     @Test

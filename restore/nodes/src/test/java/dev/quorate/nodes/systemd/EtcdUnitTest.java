@@ -6,10 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.quorate.manager.host.ssh.AdoptedNode;
+import dev.quorate.manager.host.GuardScript;
 import dev.quorate.manager.host.ssh.AdoptedNode.Layout;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.restore.adopted.ServerSettings;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -80,10 +79,15 @@ class EtcdUnitTest {
     }
 
     @Test
-    void manifestCanHaveAValueOnItsOwnLine() {
-        var settings = ServerSettings.ofLines("- --wal-dir\n- \"\"\n- --name\n- a\n");
+    void unitOverridesSystemdsOwnVariables() {
+        var unit =
+                unit(
+                        "/usr/bin/etcd",
+                        "DefaultVariable=ETCD_DATA_DIR=/data",
+                        "DefaultVariable=ETCD_NAME=$'a b'",
+                        "Environment=ETCD_NAME=a");
 
-        assertThat(settings.values()).isEqualTo(Map.of("wal-dir", "", "name", "a"));
+        assertThat(unit.settings().values()).isEqualTo(Map.of("data-dir", "/data", "name", "a"));
     }
 
     @Test
@@ -99,16 +103,14 @@ class EtcdUnitTest {
 
     /// Runs `describe` for a unit with `ExecStart=etcd`.
     private static EtcdUnit described(String searchPath) throws IOException {
-        String script;
-        try (var in = AdoptedNode.class.getResourceAsStream("systemd.sh")) {
-            script = new String(in.readAllBytes(), UTF_8);
-        }
+        String script =
+                GuardScript.resource("ssh/properties.sh") + GuardScript.resource("ssh/systemd.sh");
         script +=
 """
 systemctl() {
-    case $3 in
-        ExecStart) echo '{ path=etcd ; argv[]=etcd ; ignore_errors=no }' ;;
-        ExecSearchPath) echo '%s' ;;
+    case ${3-} in
+        ExecStart) echo 'ExecStart={ path=etcd ; argv[]=etcd ; ignore_errors=no }' ;;
+        ExecSearchPath) echo 'ExecSearchPath=%s' ;;
     esac
 }
 describe etcd.service
@@ -180,7 +182,13 @@ describe etcd.service
                     /usr/bin/podman run etcd                        | User=root         | starts a container
                     /bin/sh -c /usr/bin/etcd --name $(hostname)     | User=root         | runs /bin/sh instead of etcd
                     /bin/sh -c cd /data; exec /usr/bin/etcd         | User=root         | runs /bin/sh instead of etcd
-                    /bin/sh -c /usr/bin/etcd --data-dir $BASE/data  | User=root         | has the unusable path
+                    /bin/sh -c /usr/bin/etcd --data-dir ${A:-/data} | User=root         | has a shell expression
+                    /bin/sh -c /usr/bin/etcd --name $HOSTNAME       | User=root         | has a shell expression
+                    /usr/bin/etcd --data-dir $BASE/data             | User=root         | has the unusable path
+                    /usr/bin/etcd --data-dir ${STATE_DIRECTORY}     | User=root         | STATE_DIRECTORY, whose value systemd chooses
+                    /usr/bin/etcd $OPTIONS | Environment=[unprintable]                  | Environment that systemctl prints as [unprintable]
+                    /usr/bin/etcd $OPTIONS | DefaultVariable=OPTIONS=$'--data-dir /a'   | uses the variable OPTIONS
+                    /usr/bin/etcd ${OPTIONS} | Environment="OPTIONS=--data-dir /a"      | neither a flag nor its value
                     /usr/bin/etcd                                   | RootDirectory=/x  | has RootDirectory
                     /usr/bin/etcd                                   | BoundBy=a.service | has BoundBy
                     /usr/bin/etcd                                   | DynamicUser=yes   | has DynamicUser

@@ -43,6 +43,8 @@ import java.util.stream.Stream;
 public record AdoptedNode(
         HostSpec host, SshHost.Owner manager, Optional<String> unit, Layout layout) {
     private static final String TOKEN_LINKS = "/var/lib/quorate-etcd/claim.";
+    private static final String PROPERTIES =
+            HostScript.compact(GuardScript.resource("ssh/properties.sh"));
     private static final Duration CALL_MAX = Duration.ofMinutes(5);
     private static final Duration COPY_MAX = Duration.ofHours(2);
 
@@ -280,6 +282,7 @@ public record AdoptedNode(
         String text =
                 "token_link=%s\n".formatted(ShellText.quoted(tokenLink()))
                         + claim.prefix()
+                        + PROPERTIES
                         + GuardScript.resource("ssh/node.sh")
                         + GuardScript.resource("ssh/" + script)
                         + GuardScript.resource("ssh/member.sh")

@@ -151,12 +151,7 @@ record ServerFacts(HostSpec host, ServerLayout layout, Map<String, String> value
                         drift.add(
                                 line.replaceFirst(": FAILED$", " was edited")
                                         .replaceFirst(": FAILED .*", " is missing")));
-        // Some distributions have drop-ins for all services.
-        for (var dropIn : value("DropInPaths").split(" ", -1)) {
-            if (dropIn.contains("/" + layout.unit() + ".d/")) {
-                drift.add("the drop-in %s was added".formatted(dropIn));
-            }
-        }
+        drift.addAll(addedDropIns(layout.unit(), value("DropInPaths")));
         if (running && number("MainPID") == 0 && values.containsKey("pid")) {
             drift.add("etcd was started outside " + layout.unit());
         } else if (running
@@ -165,6 +160,19 @@ record ServerFacts(HostSpec host, ServerLayout layout, Map<String, String> value
             drift.add(layout.unit() + " is disabled, so the member does not start at boot");
         }
         return drift;
+    }
+
+    /// @param paths the value of `DropInPaths`
+    static List<String> addedDropIns(String unit, String paths) {
+        try {
+            // Some distributions have drop-ins for all services.
+            return UnitProperties.parse("DropInPaths=" + paths).list("DropInPaths").stream()
+                    .filter(dropIn -> dropIn.contains("/" + unit + ".d/"))
+                    .map("the drop-in %s was added"::formatted)
+                    .toList();
+        } catch (IllegalArgumentException unknown) {
+            return List.of("a drop-in may have been added: " + unit + " " + unknown.getMessage());
+        }
     }
 
     private long number(String key) {

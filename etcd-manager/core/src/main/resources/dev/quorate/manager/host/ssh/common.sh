@@ -44,7 +44,8 @@ etcd_on() {
 
 # Sets pid to the member's process or its start guard, or to nothing.
 find_member() {
-    pid=$(property MainPID)
+    # In a condition, a failure would otherwise look like an exit of etcd.
+    pid=$(property MainPID) || exit 1
     [ "$pid" != 0 ] || pid=$(etcd_on "$data")
 }
 

@@ -1,11 +1,12 @@
-# The functions for a kubeadm node. They follow node.sh, whose ETCD is the peer URL.
+# The functions for a kubeadm node. They follow properties.sh and node.sh, whose ETCD is the peer URL.
 manifests=/etc/kubernetes/manifests
 # The kubelet ignores this directory. It is on the same file system, so a manifest is moved atomically.
 stopped=$manifests/.quorate-stopped
 
 # While its API server has no etcd or an empty one, a kubelet exits about once a minute, and systemd starts it again.
 require_active_kubelet() {
-    case $(systemctl show -p ActiveState --value kubelet.service) in
+    state=$(property kubelet.service ActiveState) || exit 1
+    case $state in
         active | activating) ;;
         *) refuse "kubelet.service is not active" ;;
     esac
@@ -13,7 +14,8 @@ require_active_kubelet() {
 
 # Prints the path and the content of every file that the kubelet reads, and of every stopped manifest.
 list_manifests() {
-    [ "$(systemctl show -p LoadState --value kubelet.service)" = loaded ] || refuse "kubelet.service is not installed"
+    state=$(property kubelet.service LoadState)
+    [ "$state" = loaded ] || refuse "kubelet.service is not installed"
     # Without a working kubelet, a stopped control plane would not start again.
     [ -d "$stopped" ] || ! enabled || require_active_kubelet
     for file in "$manifests"/* "$stopped"/*; do
@@ -92,9 +94,9 @@ end_processes() {
 # Follows a restart. A kubelet can run for months with a configuration that it cannot start with, such as an expired
 # certificate.
 require_kubelet() {
-    started=$(systemctl show -p MainPID --value kubelet.service)
+    started=$(property kubelet.service MainPID)
     sleep 3
-    [ "$started" != 0 ] && [ "$started" = "$(systemctl show -p MainPID --value kubelet.service)" ] ||
+    [ "$started" != 0 ] && [ "$started" = "$(property kubelet.service MainPID)" ] ||
         refuse "kubelet.service exits after a restart, so it could not start the control plane again"
 }
 
@@ -182,23 +184,34 @@ pack() {
     echo
 }
 
+line_break='
+'
+
 pack_standard_files() {
     kubelet=/var/lib/kubelet
+    drop_ins=$(elements kubelet.service DropInPaths)
+    IFS=$line_break
     # shellcheck disable=SC2046 # One argument per file.
-    pack_files $(find -L /etc/kubernetes/pki -type f ! -path '*/.quorate-*' ! -name '* *' 2>/dev/null) /etc/kubernetes/*.conf \
+    set -- $(find -L /etc/kubernetes/pki -type f ! -path '*/.quorate-*' ! -name '* *' 2>/dev/null) /etc/kubernetes/*.conf \
         "$manifests"/* "$stopped"/* $kubelet/*.yaml $kubelet/kubeadm-flags.env $kubelet/pki/kubelet.* \
         $kubelet/pki/*-current.pem /etc/default/kubelet /etc/sysconfig/kubelet \
-        $(systemctl show -p DropInPaths --value kubelet.service | tr ' ' '\n' | grep -v '^/run/' | grep -F /kubelet.service.d/)
+        $(printf '%s\n' "$drop_ins" | grep -v '^/run/' | grep -F /kubelet.service.d/)
+    unset IFS
+    pack_files "$@"
 }
 
 # pack_server_files UNIT CONFIG PATH... Packs the unit and the configuration of k3s or RKE2, and further paths.
 pack_server_files() {
     service=$1 config=$2
     shift 2
+    drop_ins=$(elements "$service" DropInPaths)
+    others=$(property "$service" FragmentPath,EnvironmentFiles)
+    IFS=$line_break
     # shellcheck disable=SC2046 # One argument per file.
-    pack_files "$@" "$config" "$config.d"/*.yaml "$config.d"/*.yml \
-        $(systemctl show -p FragmentPath,DropInPaths,EnvironmentFiles --value "$service" | tr ' ' '\n' | grep '^/' |
-            grep -v -e '^/run/' -e /service.d/ -e /zz-quorate-)
+    set -- "$@" "$config" "$config.d"/*.yaml "$config.d"/*.yml \
+        $(printf '%s\n' "$drop_ins" "$others" | sed 's/ (ignore_errors=[a-z]*)$//' | grep -v -e '^/run/' -e /service.d/ -e /zz-quorate-)
+    unset IFS
+    pack_files "$@"
 }
 
 unpacked=/run/quorate-files

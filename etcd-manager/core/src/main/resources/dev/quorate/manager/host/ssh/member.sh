@@ -10,7 +10,8 @@ inspect_member() {
     ! grep -qsx kubeadm /proc/[0-9]*/comm || echo kubeadm=yes
     [ -z "$(immovable)" ] || refuse "$(immovable) is a symbolic link or a mount point, so it cannot be replaced"
     state=$(activity "$1")
-    age=$(process_age "$(etcd_pid "$1")")
+    pid=$(etcd_pid "$1")
+    age=$(process_age "$pid")
     echo "activity=$state"
     echo "age=$age"
     echo "token=$(recorded_token)"

@@ -1,4 +1,4 @@
-# The functions for a node on which a systemd unit runs etcd. They follow node.sh, whose ETCD is the unit's name.
+# The functions for a node on which a systemd unit runs etcd. They follow properties.sh and node.sh, whose ETCD is the unit's name.
 # shellcheck disable=SC2154 # node.sh sets the variables.
 
 # block UNIT. Prints the drop-in that keeps the unit from starting. It is in /etc, so that it outlasts a reboot.
@@ -10,17 +10,14 @@ has_drop_in() {
     [ -e "$(block "$1")" ] || [ -e "$(block "$1").partial" ]
 }
 
-property() {
-    systemctl show -p "$2" --value "$1"
-}
-
 # program_of UNIT. Prints the path of the program in ExecStart, or nothing if a bare name is not found. systemd searches
 # ExecSearchPath or a fixed list of directories, and never the unit's PATH (systemd.service(5)).
 program_of() (
     set -f
-    name=$(property "$1" ExecStart | sed -n 's/^{ path=\([^;]*\) ;.*/\1/p')
+    name=$(property "$1" ExecStart) || exit 1
+    name=$(printf '%s\n' "$name" | sed -n 's/^{ path=\([^;]*\) ;.*/\1/p')
     case $name in */*) echo "$name" && return ;; esac
-    search=$(property "$1" ExecSearchPath)
+    search=$(property "$1" ExecSearchPath) || exit 1
     [ -n "$search" ] || search=$(systemd-path search-binaries-default 2>/dev/null) ||
         search=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
     IFS=': '
@@ -32,30 +29,34 @@ program_of() (
     done
 )
 
-# describe UNIT. Prints the unit's properties, followed by its environment files in Base64.
+# describe UNIT. Prints the unit's properties, systemd's variables for all units, and the environment files in Base64.
 describe() {
-    systemctl show "$1" -p Id,LoadState,ExecStart,Environment,EnvironmentFiles,PassEnvironment,UnsetEnvironment \
-        -p User,Group,DynamicUser,WorkingDirectory,RootDirectory,RootImage,BindPaths,BoundBy,TriggeredBy,UnitFileState
-    echo "Program=$(program_of "$1")"
-    has_drop_in "$1" || systemctl show "$1" -p NeedDaemonReload
-    property "$1" EnvironmentFiles | while read -r line; do
+    show "$1" Id,LoadState,ExecStart,Environment,PassEnvironment,UnsetEnvironment,User,Group,DynamicUser,WorkingDirectory,\
+RootDirectory,RootImage,BindPaths,BoundBy,TriggeredBy,UnitFileState
+    program=$(program_of "$1")
+    echo "Program=$program"
+    has_drop_in "$1" || show "$1" NeedDaemonReload
+    defaults=$(systemctl show-environment)
+    printf '%s\n' "$defaults" | sed 's/^/DefaultVariable=/'
+    files=$(property "$1" EnvironmentFiles)
+    printf '%s\n' "$files" | while read -r line; do
         pattern=${line% (ignore_errors=*}
-        (
-            IFS=
-            for file in $pattern; do
-                if [ -e "$file" ]; then
-                    echo "Variables=$(read_file "$file" | base64 -w 0)"
-                elif [ "${line##*=}" = 'no)' ]; then
-                    echo "MissingFile=$file"
-                fi
-            done
-        )
+        IFS=
+        for file in $pattern; do
+            if [ -e "$file" ]; then
+                text=$(read_file "$file")
+                echo "Variables=$(printf '%s\n' "$text" | base64 -w 0)"
+            elif [ "${line##*=}" != 'yes)' ]; then
+                echo "MissingFile=$file"
+            fi
+        done
     done
 }
 
 # other_files UNIT. Prints a database or log that the running etcd has open outside the expected directories.
 other_files() {
-    find "/proc/$(property "$1" MainPID)/fd" \( -lname '*/member/snap/db' -o -lname '*.wal' \) -printf '%l\n' 2>/dev/null |
+    pid=$(property "$1" MainPID)
+    find "/proc/$pid/fd" \( -lname '*/member/snap/db' -o -lname '*.wal' \) -printf '%l\n' 2>/dev/null |
         while read -r file; do
             [ "${file%/*}" -ef "$data/member/snap" ] || [ "${file%/*}" -ef "${wal:-$data/member/wal}" ] || echo "$file"
         done | head -n 1
@@ -68,6 +69,7 @@ version() {
         setpriv --reuid "$(id -u "$2")" --regid "$(id -g "$2")" --clear-groups "$1" --version
 }
 
+# An unknown state counts as active, so that no data is swapped.
 active() {
     case $(property "$1" ActiveState) in inactive | failed) return 1 ;; esac
 }
@@ -86,25 +88,28 @@ require_stoppable() {
     file=$(block "$1")
     require_small_files "${file%/*}"
     for setting in RefuseManualStop RefuseManualStart; do
-        [ "$(property "$1" $setting)" != yes ] || refuse "$1 has $setting=yes"
+        refused=$(property "$1" $setting)
+        [ "$refused" != yes ] || refuse "$1 has $setting=yes"
     done
     require_startable "$1"
 }
 
 # require_startable UNIT. A unit keeps running after a change with which it cannot start.
 require_startable() {
-    for needed in $(property "$1" Requires,Requisite,BindsTo); do
-        # systemd quotes a name with a backslash.
-        case $needed in '"'*) continue ;; esac
-        [ "$(systemctl show -p LoadState --value -- "$needed")" = loaded ] || refuse "$1 requires $needed, which is missing or masked"
+    required=$(elements "$1" Requires,Requisite,BindsTo)
+    for needed in $required; do
+        state=$(property "$needed" LoadState)
+        [ "$state" = loaded ] || refuse "$1 requires $needed, which is missing or masked"
     done
     program=$(program_of "$1")
     account=${owner%:*} group=${owner#*:}
-    [ -n "$(property "$1" SupplementaryGroups)" ] ||
+    groups=$(property "$1" SupplementaryGroups)
+    [ -n "$groups" ] ||
         setpriv --reuid "$account" --regid "${group:-$(id -g "$account")}" --init-groups test -x "$program" ||
         refuse "user $account cannot run $program"
     # A unit that is down may lack only what the restore puts back.
-    [ -e "$data/member" ] && [ "$(property "$1" ActiveState)" = active ] && ! has_drop_in "$1" || return 0
+    state=$(property "$1" ActiveState)
+    [ -e "$data/member" ] && [ "$state" = active ] && ! has_drop_in "$1" || return 0
     working=$(property "$1" WorkingDirectory)
     case $working in /*) [ -d "$working" ] || refuse "the working directory $working of $1 is missing" ;; esac
     # systemd has this option since version 250.
@@ -150,7 +155,8 @@ activity() {
         if running "$1"; then echo PARTLY_BLOCKED; else echo BLOCKED; fi
         return
     fi
-    case $(property "$1" ActiveState):$(property "$1" UnitFileState):$(property "$1" Result) in
+    state=$(property "$1" ActiveState) && boot=$(property "$1" UnitFileState) && result=$(property "$1" Result) || exit 1
+    case $state:$boot:$result in
         inactive:enabled:*) if exited_as_removed "$1"; then echo FAILED; else echo STOPPED; fi ;;
         # A unit also fails if it is stopped and takes too long to exit.
         inactive:* | deactivating:*:success | failed:disabled:* | failed:masked* | failed:*:timeout) echo STOPPED ;;
