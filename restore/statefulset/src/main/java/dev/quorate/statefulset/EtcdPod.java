@@ -28,13 +28,16 @@ record EtcdPod(
         JsonNode set,
         JsonNode container,
         Map<String, String> variables) {
-    /// Matches a command line with which each start would remove all other members.
-    static final String FORCES_NEW_CLUSTER = "(?s).*-force-new-cluster(?!=false).*";
-
     private static final Pattern TAG = Pattern.compile(":v?(\\d+\\.\\d+\\.\\d+)[^/]*$");
     private static final Pattern REFERENCE = Pattern.compile("\\$\\(([-.\\w]+)\\)");
     private static final Pattern SHELL_VARIABLE = Pattern.compile("\\$\\{?(\\w+)}?");
     private static final String UNKNOWN = "$?";
+
+    /// Matches an unknown word in the place of a flag of etcd, as in `etcd --name=a $EXTRA_ARGS`.
+    private static final Pattern UNKNOWN_FLAGS =
+            Pattern.compile(
+                    "(?<![^\\s/])etcd +(?=[^\\n;|&]*--)(?:[^\\n;|&]* )??(?<!\\s--?[\\w-]{1,60}"
+                            + " {1,60})\"?\\$[?@*]\"?(?!\\S)");
 
     /// Returns the data of a ConfigMap, or a missing node.
     interface ConfigMaps {
@@ -144,12 +147,21 @@ record EtcdPod(
                 .collect(Collectors.joining(" "));
     }
 
+    private String expandedCommandLine() {
+        return expand(SHELL_VARIABLE, expand(REFERENCE, commandLine(), variables), variables);
+    }
+
+    /// Returns whether each start would remove all other members. An unknown value counts as true.
+    boolean forcesNewCluster() {
+        return expandedCommandLine().matches("(?s).*-force-new-cluster(?!=(?i:false|f|0)\\b).*")
+                || !variables.getOrDefault("ETCD_FORCE_NEW_CLUSTER", "").matches("(?i)|false|f|0");
+    }
+
     /// Returns the value of an etcd flag or of its variable. The flag may be in an inline script.
     Optional<String> flag(String flag) {
-        var text = expand(SHELL_VARIABLE, expand(REFERENCE, commandLine(), variables), variables);
         var values =
                 Pattern.compile("(?<!\\S)--?" + flag + "[= ]+([^\\s;]+)")
-                        .matcher(text)
+                        .matcher(expandedCommandLine())
                         .results()
                         .map(found -> found.group(1).replaceAll("[\"']", ""))
                         .distinct()
@@ -166,6 +178,7 @@ record EtcdPod(
     /// Returns whether a flag that is not visible may still be set.
     private boolean hidesFlags() {
         return flag("config-file").isPresent()
+                || UNKNOWN_FLAGS.matcher(expandedCommandLine().replace("\\\n", " ")).find()
                 || container
                         .path("envFrom")
                         .valueStream()

@@ -168,10 +168,7 @@ record PodSurvey(
                     NodeView.PodView.release(api.spec().kubectl(), pod.name())
                             .comment("lets Kubernetes delete the pod"));
         }
-        if (pod.commandLine().matches(EtcdPod.FORCES_NEW_CLUSTER)
-                || pod.variables()
-                        .getOrDefault("ETCD_FORCE_NEW_CLUSTER", "")
-                        .matches("(?i)true|1")) {
+        if (pod.forcesNewCluster()) {
             return problem(
                     "it has --force-new-cluster, so the new member would start a cluster of its"
                             + " own",

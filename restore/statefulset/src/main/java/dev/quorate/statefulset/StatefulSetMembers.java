@@ -167,7 +167,7 @@ record StatefulSetMembers(
                             "patch statefulset %s -p '{\"spec\":{\"persistentVolumeClaimRetentionPolicy\":{\"whenScaled\":\"Retain\"}}}'"
                                     .formatted(api.spec().name())));
         }
-        if (pod.commandLine().matches(EtcdPod.FORCES_NEW_CLUSTER)) {
+        if (pod.forcesNewCluster()) {
             throw api.refusal(
                     "it has --force-new-cluster, so each pod would start a cluster of its own",
                     api.kubectl(

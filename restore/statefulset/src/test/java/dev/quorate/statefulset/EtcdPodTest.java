@@ -4,6 +4,7 @@ import static dev.quorate.statefulset.Manifests.yaml;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.manager.spec.StatefulSetSpec;
 import dev.quorate.statefulset.EtcdPod.Mount;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /// Reads the settings of a member from the kinds of template that charts and operators write.
@@ -132,6 +134,35 @@ class EtcdPodTest {
                     var _ = pod.clusterToken();
                 })
                 .withMessageContaining(reason);
+    }
+
+    @Test
+    void unknownWordAmongTheFlagsMayHideAnySetting() throws Exception {
+        String script = "command: [sh, -c, 'echo $A; exec etcd --data-dir /data %s'], " + MOUNTS;
+
+        for (String hiding : List.of("$EXTRA", "\"$@\"", "--name=a ${EXTRA} --debug")) {
+            assertThat(pod(script.formatted(hiding)).mayHideWalDir()).as(hiding).isTrue();
+            assertThatThrownBy(pod(script.formatted(hiding))::clusterToken)
+                    .hasMessageContaining("does not show");
+        }
+        for (String visible : List.of("--name $A", "--name \"$A\" --x=$B", "; echo etcd $A")) {
+            assertThat(pod(script.formatted(visible)).mayHideWalDir()).as(visible).isFalse();
+        }
+    }
+
+    @Test
+    void forceNewClusterIsOffOnlyIfItIsKnownToBe() throws Exception {
+        String variable = "env: [{name: ETCD_FORCE_NEW_CLUSTER, %s}]";
+
+        assertThat(pod(variable.formatted("value: 't'")).forcesNewCluster()).isTrue();
+        assertThat(pod(variable.formatted("valueFrom: {secretKeyRef: {}}")).forcesNewCluster())
+                .isTrue();
+        assertThat(
+                        pod("args: [$(A)], env: [{name: A, value: --force-new-cluster}]")
+                                .forcesNewCluster())
+                .isTrue();
+        assertThat(pod(variable.formatted("value: 'False'")).forcesNewCluster()).isFalse();
+        assertThat(pod("args: [--force-new-cluster=false]").forcesNewCluster()).isFalse();
     }
 
     @Test
