@@ -97,19 +97,23 @@ final class ServerProbe {
                                     new String(script.readAllBytes(), StandardCharsets.UTF_8)),
                             all,
                             timeout);
-            result.out()
-                    .lines()
-                    .map(line -> line.split(" ", 2))
-                    .filter(pair -> pair.length == 2)
-                    .forEach(pair ->
-                            facts.computeIfAbsent(pair[0], _ -> new ArrayList<>())
-                                    .add(pair[1].strip()));
+            addFacts(result.out());
         } catch (IOException e) {
             failure = e;
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             failure = new InterruptedIOException("interrupted");
         }
+    }
+
+    /// Adds the facts in the script's output.
+    void addFacts(String output) {
+        output.lines()
+                .map(line -> line.split(" ", 2))
+                .filter(pair -> pair.length == 2)
+                .forEach(pair ->
+                        facts.computeIfAbsent(pair[0], _ -> new ArrayList<>())
+                                .add(pair[1].strip()));
     }
 
     HostSpec host() {

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// Compares the facts of one server with the requirements for a member.
@@ -35,6 +36,8 @@ record ServerRules(
 
     /// The version in RHEL 8.
     private static final int SYSTEMD_MIN = 239;
+
+    private static final Pattern SYSTEMD_VERSION = Pattern.compile("systemd (\\d{1,5})\\b.*");
 
     /// etcd logs a warning about a peer whose clock differs by more than this.
     private static final Duration SKEW_MAX = Duration.ofSeconds(1);
@@ -95,13 +98,23 @@ record ServerRules(
     }
 
     private CheckResult systemd() {
-        var version = server.one("systemd");
-        return result(
-                "systemd",
-                !version.isEmpty() && Integer.parseInt(version) >= SYSTEMD_MIN,
-                version.isEmpty() ? "not running" : version,
-                SYSTEMD_MIN + " or newer",
-                Remedy.check("use a host that boots with a newer systemd"));
+        String limit = SYSTEMD_MIN + " or newer";
+        Remedy remedy = Remedy.check("use a host that boots with a newer systemd");
+        if (server.all("systemd").isEmpty()) {
+            return result("systemd", false, "not running", limit, remedy);
+        }
+        Matcher version = SYSTEMD_VERSION.matcher(server.one("systemd"));
+        if (!version.matches()) {
+            return unknown("systemd", server.one("systemd"), limit, "systemctl --version");
+        }
+        boolean supported = Integer.parseInt(version.group(1)) >= SYSTEMD_MIN;
+        return result("systemd", supported, version.group(1), limit, remedy);
+    }
+
+    /// Returns the result of a check whose program has printed something unexpected.
+    private CheckResult unknown(String check, String output, String limit, String command) {
+        String value = output.isEmpty() ? "unknown" : "unknown: " + Text.printable(output);
+        return new CheckResult(check, FAILED, value, limit, onHost(command));
     }
 
     private CheckResult programs() {
@@ -169,6 +182,11 @@ record ServerRules(
 
     private CheckResult ports() {
         var host = server.host();
+        for (String line : server.all("socket")) {
+            if (!SOCKET.matcher(line).matches()) {
+                return unknown("ports", line, "not used by others", "sudo ss -Hltnp");
+            }
+        }
         var taken =
                 server.all("socket").stream()
                         .map(SOCKET::matcher)
@@ -331,6 +349,9 @@ record ServerRules(
 
     private CheckResult fileSystem() {
         var type = server.one("filesystem");
+        if (type.isEmpty()) {
+            return unknown("file system", type, "local, durable", "df --output=fstype");
+        }
         var result =
                 Thresholds.fileSystem(type)
                         .withRemedy(
@@ -341,7 +362,10 @@ record ServerRules(
 
     private CheckResult space() {
         var free = server.one("free");
-        return Thresholds.space(free.isEmpty() ? 0 : Long.parseLong(free))
+        if (!free.matches("\\d{1,18}")) {
+            return unknown("disk space", free, "enough for etcd", "df -B1 --output=avail");
+        }
+        return Thresholds.space(Long.parseLong(free))
                 .withRemedy(
                         onHost(
                                 "free up space for "

@@ -13,7 +13,7 @@ shift 2
 listener=quorate-check-$cluster.service
 
 sockets() {
-    ss -Hltnp "sport = :$1" 2>/dev/null
+    ss -Hltnp "sport = :$1" 2>/dev/null || echo "ss exited with code $?"
 }
 
 disk() {
@@ -63,7 +63,7 @@ facts() {
     echo "arch $(uname -m)"
     # Cloned machines share a machine ID, and containers may share a boot ID.
     echo "machine $(cat /etc/machine-id) $(cat /proc/sys/kernel/random/boot_id)"
-    [ ! -d /run/systemd/system ] || systemctl --version | sed -n '1s/^\(systemd [0-9]*\).*/\1/p'
+    [ ! -d /run/systemd/system ] || echo "systemd $(systemctl --version 2>&1 | sed 1q)"
     for program in base64 bash dd df find findmnt flock getent grep gzip ip journalctl sed setpriv sha256sum ss stat \
         systemd-run systemd-socket-activate tar timeout useradd; do
         if command -v "$program" >/dev/null; then echo "program $program"; else echo "missing $program"; fi
@@ -84,7 +84,7 @@ facts() {
         [ -e "$record" ] || listen
     fi
     for port in "$client" "$peer"; do
-        [ -z "$(sockets "$port")" ] || echo "listening $port"
+        ! sockets "$port" | grep -q '^LISTEN' || echo "listening $port"
     done
     echo "finished $(date +%s%3N)"
 }
