@@ -31,6 +31,8 @@ public final class SystemdEtcd implements AutoCloseable {
         DEBIAN("etcd.service", "/var/lib/etcd/default"),
         /// Root, `/etc/etcd.env` and client certificates.
         KUBESPRAY("etcd.service", "/var/lib/etcd"),
+        /// Root, with `--data-dir` in a variable of the unit that has a space.
+        OPTIONS("etcd.service", "/srv/etcd"),
         /// An instance of a template, with `--config-file`, a relative data directory and a
         /// separate log. etcd runs as a user from a plain `useradd`. `--initial-cluster` has host
         /// names, and the advertised URLs have addresses.
@@ -64,9 +66,15 @@ public final class SystemdEtcd implements AutoCloseable {
     /// @param version ignored for Debian's package
     public static SystemdEtcd start(Style style, String version)
             throws IOException, InterruptedException {
+        return startOn("", style, version);
+    }
+
+    /// @param release the code name of a Debian release; empty for that of this machine
+    public static SystemdEtcd startOn(String release, Style style, String version)
+            throws IOException, InterruptedException {
         TestHosts.assumeSupported();
         var binaries = AdoptedRelease.binaries(version).directory();
-        var etcd = new SystemdEtcd(TestHosts.start(3), style);
+        var etcd = new SystemdEtcd(TestHosts.startOn(release, 3), style);
         try {
             var certificates = style.usesTls() ? etcd.certificates() : "";
             etcd.nodes().parallelStream()
@@ -158,6 +166,15 @@ public final class SystemdEtcd implements AutoCloseable {
                             + "User=root\n"
                             + "EnvironmentFile=/etc/etcd.env\n"
                             + "ExecStart=/usr/local/bin/etcd");
+        } else if (style == Style.OPTIONS) {
+            append(node, "/etc/etcd.env", variables(flags, ""));
+            append(
+                    node,
+                    "/etc/systemd/system/etcd.service",
+                    service
+                            + "EnvironmentFile=/etc/etcd.env\n"
+                            + "Environment=\"OPTIONS=--data-dir %s\"\n".formatted(style.data)
+                            + "ExecStart=/usr/local/bin/etcd $OPTIONS");
         } else {
             flags.put("data-dir", "main");
             flags.put("wal-dir", "/srv/log/wal");

@@ -45,10 +45,11 @@ public final class TestHosts implements AutoCloseable {
         }
     }
 
-    private TestHosts(Lease lease, boolean shared, int count) {
+    private TestHosts(Lease lease, boolean shared, int count, String release) {
         this.lease = lease;
         this.shared = shared;
-        this.script = new Script(SCRIPT, Map.of("HOSTS_NET", lease.subnet()));
+        this.script =
+                new Script(SCRIPT, Map.of("HOSTS_NET", lease.subnet(), "HOSTS_RELEASE", release));
         this.count = count;
     }
 
@@ -61,12 +62,17 @@ public final class TestHosts implements AutoCloseable {
     /// Starts the hosts `h1` to `hN` and waits for SSH. Skips the test if this machine cannot run
     /// hosts.
     public static TestHosts start(int count) throws IOException, InterruptedException {
+        return startOn("", count);
+    }
+
+    /// @param release the code name of a Debian release; empty for that of this machine
+    static TestHosts startOn(String release, int count) throws IOException, InterruptedException {
         assumeSupported();
         var lease = IDLE.poll();
         if (lease == null) {
             lease = Lease.from(new Script(SCRIPT, Map.of()));
         }
-        var hosts = new TestHosts(lease, false, count);
+        var hosts = new TestHosts(lease, false, count, release);
         try {
             hosts.script.succeed("up", Integer.toString(count));
             return hosts;
@@ -79,7 +85,7 @@ public final class TestHosts implements AutoCloseable {
     /// Uses the hosts that another script starts and deletes, through its `lease` command.
     static TestHosts sharedBy(Script script, int count) throws IOException {
         assumeSupported();
-        return new TestHosts(Lease.from(script), true, count);
+        return new TestHosts(Lease.from(script), true, count, "");
     }
 
     /// @param number from 1
