@@ -24,7 +24,7 @@ import java.util.Map;
 ///
 /// ```
 /// Requires=srv-etcd\x2ddata.mount
-/// User=nobody
+/// User=etcd
 /// Environment=ETCD_NAME=n1 "OPTIONS=--data-dir /srv/etcd" "ETCD_CERT_FILE=/etc/\"zürich\" $1.pem"
 /// ExecStart=/usr/local/bin/etcd --wal-dir "" $OPTIONS
 /// ```
@@ -82,7 +82,7 @@ class SystemdVersionsTest {
                                 "data-dir", "/srv/etcd",
                                 "wal-dir", "",
                                 "cert-file", "/etc/\"zürich\" $1.pem"));
-        assertThat(unit.layout(unit.settings())).isEqualTo(new Layout("/srv/etcd", "", "nobody:"));
+        assertThat(unit.layout(unit.settings())).isEqualTo(new Layout("/srv/etcd", "", "etcd:"));
     }
 
     @ParameterizedTest
