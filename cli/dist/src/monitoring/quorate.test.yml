@@ -342,9 +342,10 @@ tests:
   - name: QuorateJobOverdue
     interval: 1m
     input_series:
-      - {series: 'quorate_backup_schedule_last_success_timestamp_seconds{cluster="bad", kind="snapshot"}', values: -7300x20}
-      - {series: 'quorate_backup_schedule_last_success_timestamp_seconds{cluster="good", kind="snapshot"}', values: -3700x20}
-      - {series: 'quorate_backup_schedule_interval_seconds{cluster="bad", kind="snapshot"}', values: 3600x20}
+      - {series: 'quorate_backup_schedule_overdue_timestamp_seconds{cluster="bad", kind="snapshot"}', values: -100x20}
+      # An hourly schedule that pauses for the night.
+      - {series: 'quorate_backup_schedule_overdue_timestamp_seconds{cluster="good", kind="snapshot"}', values: 36000x20}
+      - {series: 'quorate_backup_schedule_last_success_timestamp_seconds{cluster="good", kind="snapshot"}', values: -18000x20}
       - {series: 'quorate_backup_schedule_interval_seconds{cluster="good", kind="snapshot"}', values: 3600x20}
     alert_rule_test:
       - {eval_time: 0m, alertname: QuorateJobOverdue, exp_alerts: []}
@@ -353,7 +354,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: bad, kind: snapshot, severity: critical}
             exp_annotations:
-              summary: "The snapshot job of bad has not succeeded for two intervals."
+              summary: "The snapshot job of bad has missed two runs in a row."
               description: "Run: quorate backup schedule list -c bad"
               runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#jobfailing"
   - name: QuorateJobFailing

@@ -175,13 +175,11 @@ groups:
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#spoolfull"
       - alert: QuorateJobOverdue
-        expr: >
-          time() - quorate_backup_schedule_last_success_timestamp_seconds
-          > 2 * quorate_backup_schedule_interval_seconds
+        expr: time() > quorate_backup_schedule_overdue_timestamp_seconds
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "The {{ $labels.kind }} job of {{ $labels.cluster }} has not succeeded for two intervals."
+          summary: "The {{ $labels.kind }} job of {{ $labels.cluster }} has missed two runs in a row."
           description: "Run: quorate backup schedule list -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#jobfailing"
       - alert: QuorateJobFailing

@@ -77,6 +77,22 @@ public record Schedule(
         return skipped ? cronSchedule.nextAfter(completed) : next;
     }
 
+    /// Returns the time at which two runs in a row are missing: the second slot after the last
+    /// success or pause, plus the duration of that success. Empty while paused or without a
+    /// success.
+    public Optional<Instant> overdueAt() {
+        if (pauseState.pause().isPresent() || status.lastSuccess().isEmpty()) {
+            return Optional.empty();
+        }
+        ScheduleStatus.Success last = status.lastSuccess().get();
+        Instant since =
+                pauseState.resumedAt().filter(last.endedAt()::isBefore).orElse(last.endedAt());
+        return cronSchedule
+                .nextAfter(since)
+                .flatMap(cronSchedule::nextAfter)
+                .map(slot -> slot.plus(Duration.between(last.startedAt(), last.endedAt())));
+    }
+
     /// Returns the time up to which all slots are completed or not required.
     private Instant base(Instant now) {
         // A run that is known from the backup store precedes the registration of the cluster.

@@ -177,6 +177,33 @@ class ScheduleTest {
         return ScheduleStatus.NEW.succeeded(time(slot), time(slot), time(slot).plusSeconds(2), "");
     }
 
+    @Test
+    void isOverdueAfterTwoMissedSlotsHoweverFarApart() {
+        var evening = ScheduleStatus.NEW.succeeded(time("18:00"), time("18:00"), time("18:07"), "");
+        var daytime = new CronSchedule(Cron.parse("0 8-18 * * *"), ZoneId.of("UTC"));
+
+        assertThat(hourly(evening).overdueAt()).contains(time("20:07"));
+        assertThat(
+                        new Schedule(
+                                        JobType.SNAPSHOT,
+                                        daytime,
+                                        CREATED,
+                                        evening,
+                                        SchedulePause.NONE)
+                                .overdueAt())
+                .contains(Instant.parse("2026-03-02T09:07:00Z"));
+    }
+
+    @Test
+    void slotsOfAPauseDoNotMakeAJobOverdue() {
+        var status = ScheduleStatus.NEW.succeeded(time("11:00"), time("11:00"), time("11:00"), "");
+        var paused = SchedulePause.NONE.paused(new SchedulePause.Pause("ops", "", time("11:30")));
+
+        assertThat(hourly(status, paused).overdueAt()).isEmpty();
+        assertThat(hourly(status, paused.resumed(time("20:30"))).overdueAt())
+                .contains(time("22:00"));
+    }
+
     private static Schedule hourly(ScheduleStatus status) {
         return hourly(status, SchedulePause.NONE);
     }

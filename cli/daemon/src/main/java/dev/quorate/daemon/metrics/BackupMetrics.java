@@ -131,6 +131,11 @@ record BackupMetrics(ClusterSample sample, Series series) {
                 "Time of the job's last successful run",
                 status.lastSuccess().map(run -> run.endedAt()));
         own.gauge(
+                "quorate_backup_schedule_overdue_timestamp_seconds",
+                "Time at which the job has missed two runs in a row; absent while the schedule is"
+                        + " paused, and before its first success",
+                schedule.overdueAt());
+        own.gauge(
                 "quorate_backup_schedule_consecutive_failures",
                 "Failed attempts since the job's last successful run",
                 status.failures());
