@@ -3,6 +3,8 @@ package dev.quorate.tests.local.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.backup.archiver.WatchSources;
+import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.ArchiverStatus.State;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd.ChangeOutcome;
@@ -25,6 +27,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -268,6 +272,59 @@ class ContinuityIT {
             bench.expectReplayMatchesCluster(bench.lineage);
             assertThat(bench.window().missing()).isEmpty();
             assertThat(bench.backups.catalog().backups()).hasSize(1);
+        }
+    }
+
+    /// etcd sends the whole backlog as one fragment, which exceeds the limit of other responses.
+    @Test
+    void catchesUpOnABacklogThatARaisedRequestLimitLeavesUndivided() throws Exception {
+        try (var bench = ArchiveFixture.start(root, VERSION, 1, "--max-request-bytes=104857600")) {
+            leaveBacklog(bench, 70);
+
+            bench.archiver().awaitArchived(bench.revision());
+
+            assertThat(bench.window().missing()).isEmpty();
+            assertThat(bench.backups.catalog().backups()).hasSize(1);
+        }
+    }
+
+    @Test
+    void continuesFromASnapshotIfAFragmentIsTooLarge() throws Exception {
+        try (var bench = ArchiveFixture.start(root, VERSION, 1, "--max-request-bytes=104857600");
+                var client = new GrpcWatchClient(bench.cluster.tls(), MEBIBYTE, 4 * MEBIBYTE)) {
+            leaveBacklog(bench, 6);
+            var statuses = new CopyOnWriteArrayList<ArchiverStatus>();
+            var running = new CompletableFuture<ArchiveFixture.RunningArchiver>();
+            WatchSources members =
+                    () -> {
+                        statuses.add(running.join().status());
+                        return bench.endpoints();
+                    };
+            var archiver =
+                    bench.archiver(
+                            bench.context().withWatchClient(client, members),
+                            "spool",
+                            ArchiveFixture.SETTINGS);
+            running.complete(archiver);
+
+            archiver.awaitArchived(bench.revision());
+            putLarge(bench, "after", 100);
+            archiver.awaitArchived(bench.revision());
+
+            assertThat(statuses)
+                    .anyMatch(
+                            status -> status.problem().toString().contains("--max-request-bytes"));
+            assertThat(bench.backups.catalog().backups()).hasSize(2);
+            assertThat(bench.window().missing()).as("the snapshot has the history").isEmpty();
+        }
+    }
+
+    private static void leaveBacklog(ArchiveFixture bench, int mebibytes) throws Exception {
+        try (var archiver = bench.archiver()) {
+            archiver.awaitState(State.STREAMING);
+        }
+        for (int i = 0; i < mebibytes; i++) {
+            putLarge(bench, "large/" + i, MEBIBYTE);
         }
     }
 

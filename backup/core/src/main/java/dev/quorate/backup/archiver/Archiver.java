@@ -413,10 +413,12 @@ public final class Archiver {
     /// Watches one member after another, until the outcome is one that another member cannot fix.
     private WatchOutcome followAny(Chain chain) throws IOException, InterruptedException {
         var consumer = chain.consumer();
+        var refusals = Backoff.standard();
         while (!stopping()) {
             progress.state(State.CONNECTING);
             consumer.flushIfDue();
             var members = sources();
+            boolean allRefuse = !members.isEmpty();
             for (var endpoint : members) {
                 var ended = follow(endpoint, chain);
                 while (ended instanceof WatchOutcome.Reopen) {
@@ -425,6 +427,7 @@ public final class Archiver {
                 if (!shouldRetry(ended, endpoint, members.size())) {
                     return ended;
                 }
+                allRefuse &= ended instanceof Lost lost && lost.permanent();
                 LOG.atDebug()
                         .addKeyValue("member", endpoint)
                         .log("watch ended, trying the next member: {}", ended);
@@ -437,6 +440,12 @@ public final class Archiver {
                 }
             }
             progress.throwFailure();
+            if (allRefuse) {
+                consumer.flush();
+                setup.clock().await(stop, refusals.next());
+            } else {
+                refusals.reset();
+            }
         }
         return new Stopped();
     }
@@ -446,7 +455,7 @@ public final class Archiver {
     /// @param members the number of healthy members
     private boolean shouldRetry(WatchOutcome ended, Endpoint endpoint, int members) {
         return switch (ended) {
-            case Lost(var reason) -> {
+            case Lost(var reason, _) -> {
                 progress.problem(reason);
                 yield true;
             }
@@ -524,7 +533,7 @@ public final class Archiver {
             }
             return watch(endpoint, chain);
         } catch (EtcdException unanswered) {
-            return new Lost(String.valueOf(unanswered.getMessage()));
+            return Lost.of(unanswered);
         }
     }
 

@@ -48,6 +48,7 @@ final class ArchiverProgress {
     private Optional<Endpoint> endpoint = Optional.empty();
     private Optional<Instant> currentAsOf = Optional.empty();
     private Optional<Problem> problem = Optional.empty();
+    private Optional<Problem> pollProblem = Optional.empty();
     private Optional<Problem> stall = Optional.empty();
     private Optional<Problem> storeProblem = Optional.empty();
     private String spoolFullCause = "";
@@ -109,7 +110,11 @@ final class ArchiverProgress {
             return Optional.of(
                     new Problem(spoolFullCause + storeProblem.map(why -> "; " + why).orElse("")));
         }
-        return storeProblem.or(() -> baseProblem).or(() -> problem).or(() -> stall);
+        return storeProblem
+                .or(() -> baseProblem)
+                .or(() -> problem)
+                .or(() -> pollProblem)
+                .or(() -> stall);
     }
 
     synchronized void spoolFull(String cause) {
@@ -155,6 +160,7 @@ final class ArchiverProgress {
         }
         endpoint = Optional.of(to);
         connections++;
+        pollProblem = Optional.empty();
         problem = Optional.empty();
         state = State.STREAMING;
     }
@@ -252,10 +258,16 @@ final class ArchiverProgress {
     /// @param settledAt when the poll began, by the [dev.quorate.backup.log.SettledClock]
     synchronized void polled(RevisionTimestamps.Observation poll, Instant settledAt) {
         sincePoll = Stopwatch.start();
+        pollProblem = Optional.empty();
         clusterRevision = poll.revision();
         changeTimes.add(new RevisionTimestamps.Observation(settledAt, poll.revision()));
         storeTimes.add(poll);
         currentAsOf = storeTimes.before(archivedRevision + 1).or(() -> currentAsOf);
+    }
+
+    /// Records why the cluster's revision cannot be polled, although the watch may still work.
+    synchronized void pollRefused(String why) {
+        pollProblem = Optional.of(new Problem(why));
     }
 
     /// Returns the time since the last successful linearizable read.

@@ -1,5 +1,6 @@
 package dev.quorate.backup.archiver;
 
+import dev.quorate.Backoff;
 import dev.quorate.Clock;
 import dev.quorate.Deadline;
 import dev.quorate.OperatorException;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
@@ -108,6 +110,7 @@ final class ClusterSampler {
     /// Sleeps until a poll is due, but at least for the poll interval.
     private void repeat(Duration first, Duration every, Poll poll) throws InterruptedException {
         var due = Deadline.after(first);
+        var refusals = Backoff.standard();
         while (true) {
             Deadline.pause(
                     Duration.ofNanos(
@@ -117,8 +120,12 @@ final class ClusterSampler {
                 due = Deadline.after(every);
                 try {
                     poll.ask(endpoint.get());
+                    refusals.reset();
                 } catch (EtcdException | IOException | OperatorException unanswered) {
                     LOG.atDebug().setCause(unanswered).log("cannot poll the cluster");
+                    if (unanswered instanceof EtcdException failed && failed.kind().isPermanent()) {
+                        due = Deadline.after(Collections.max(List.of(every, refusals.next())));
+                    }
                 }
             }
         }
@@ -131,7 +138,16 @@ final class ClusterSampler {
         long known = progress.receivedRevision();
         var at = clock.instant();
         var settledAt = settledClock.instant();
-        long revision = changes.revision(endpoint, settings.timeout()).revision();
+        long revision;
+        try {
+            revision = changes.revision(endpoint, settings.timeout()).revision();
+        } catch (EtcdException failed) {
+            // A watch outlives its login. Without polls, the archive only seems to stall.
+            if (failed.kind().isPermanent()) {
+                progress.pollRefused(String.valueOf(failed.getMessage()));
+            }
+            throw failed;
+        }
         if (revision >= known) {
             progress.polled(new RevisionTimestamps.Observation(at, revision), settledAt);
         } else if (progress.receivedRevision() >= known) {

@@ -144,7 +144,12 @@ final class WatchConsumer {
                 }
             }
         } catch (EtcdException lost) {
-            return new Lost(String.valueOf(lost.getMessage()));
+            // Every later watch would get the same response.
+            if (lost.kind() == EtcdException.Kind.TOO_LARGE) {
+                progress.problem(String.valueOf(lost.getMessage()));
+                return new Stalled(String.valueOf(lost.getMessage()));
+            }
+            return Lost.of(lost);
         } finally {
             active.abandon();
             digests.abandonRevision();
@@ -221,7 +226,8 @@ final class WatchConsumer {
                                         Text.duration(waited),
                                         advancing
                                                 ? "the cluster revision is advancing"
-                                                : "the member is not responding")));
+                                                : "the member is not responding"),
+                        false));
     }
 
     private Optional<WatchOutcome> take(Message message) throws IOException, InterruptedException {
@@ -235,7 +241,7 @@ final class WatchConsumer {
                     Optional.of(
                             compactRevision > 0
                                     ? new Compacted(compactRevision)
-                                    : new Lost("the member canceled the watch: " + reason));
+                                    : new Lost("the member canceled the watch: " + reason, true));
         };
     }
 

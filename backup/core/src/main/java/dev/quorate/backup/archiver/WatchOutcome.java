@@ -2,6 +2,7 @@ package dev.quorate.backup.archiver;
 
 import dev.quorate.backup.history.Continuity;
 import dev.quorate.backup.history.RecordedState;
+import dev.quorate.manager.etcd.EtcdException;
 
 import java.util.List;
 
@@ -11,7 +12,13 @@ sealed interface WatchOutcome {
     record Stopped() implements WatchOutcome {}
 
     /// The member or the connection failed. Another member may work.
-    record Lost(String reason) implements WatchOutcome {
+    ///
+    /// @param permanent whether this member fails in the same way until an operator acts
+    record Lost(String reason, boolean permanent) implements WatchOutcome {
+        static Lost of(EtcdException failure) {
+            return new Lost(String.valueOf(failure.getMessage()), failure.kind().isPermanent());
+        }
+
         @Override
         public String toString() {
             return reason;
@@ -34,7 +41,8 @@ sealed interface WatchOutcome {
         }
     }
 
-    /// The watch is open, but has delivered no complete revision for minutes.
+    /// The watch is open, but has delivered no complete revision for minutes, or its next response
+    /// is too large to receive.
     record Stalled(String reason) implements WatchOutcome {
         @Override
         public String toString() {

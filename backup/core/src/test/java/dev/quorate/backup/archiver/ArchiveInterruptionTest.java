@@ -53,6 +53,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -62,8 +64,10 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
 
 /// Tests the archiver when revisions are compacted or skipped, or the cluster becomes unavailable.
 @Timeout(60)
@@ -79,6 +83,8 @@ class ArchiveInterruptionTest {
     private WatchSources sources = () -> List.of(MEMBER);
     private BaseSnapshots snapshots = (_, _) -> bases.remove();
     private Duration skipped = Duration.ZERO;
+    private final List<Duration> waits = new ArrayList<>();
+    private boolean skipsWaits;
     private long revision;
     private BackupStore store;
     private ChangeLog log;
@@ -108,13 +114,31 @@ class ArchiveInterruptionTest {
                                 new StoredClusterState(root),
                                 () -> {},
                                 ArchiveSettings.DEFAULT.withFlush(Duration.ofMillis(50), 1 << 20),
-                                Clock.of(() -> Instant.now().plus(skipped)),
+                                new RecordingClock(),
                                 new WriterId("0a0b0c0d", "ops1")));
     }
 
     @AfterEach
     void close() {
         store.close();
+    }
+
+    private final class RecordingClock implements Clock {
+        @Override
+        public Instant instant() {
+            return Instant.now().plus(skipped);
+        }
+
+        @Override
+        public long nanos() {
+            return SYSTEM.nanos();
+        }
+
+        @Override
+        public boolean await(CountDownLatch signal, Duration timeout) throws InterruptedException {
+            waits.add(timeout);
+            return Clock.super.await(signal, skipsWaits ? Duration.ZERO : timeout);
+        }
     }
 
     private <T> T member(Class<T> asked) {
@@ -174,6 +198,62 @@ class ArchiveInterruptionTest {
         assertThat(problems).containsExactly("none", "none");
         assertThat(archiver.status().problem().orElseThrow().text())
                 .contains(new Problem("the cluster is locked").text());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"DENIED, PT1M", "UNTRUSTED, PT1M", "OTHER, PT0.5S", "UNREACHABLE, PT0.5S"})
+    void reportsAnErrorAtOnceAndBacksOffOnlyIfItIsPermanent(EtcdException.Kind kind, Duration wait)
+            throws Exception {
+        skipsWaits = true;
+        revision = 10;
+        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH, PublishedDigest.NONE));
+        var problems = new ArrayList<String>();
+        sources =
+                () -> {
+                    problems.add(archiver.status().problem().map(Problem::text).orElse("none"));
+                    watches.add(
+                            watchOf(() -> {
+                                throw new EtcdException(kind, "the cause");
+                            }));
+                    if (watchedFrom.size() == 9) {
+                        archiver.stop();
+                    }
+                    return List.of(MEMBER);
+                };
+
+        archiver.archive();
+
+        assertThat(problems).endsWith(Collections.nCopies(9, "the cause").toArray(String[]::new));
+        assertThat(Collections.max(waits)).isEqualTo(wait);
+    }
+
+    @Test
+    void responseThatIsTooLargeLeadsToASnapshotAndAGapWithItsCause() throws Exception {
+        revision = 100;
+        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH, PublishedDigest.NONE));
+        bases.add(new Base(LINEAGE, 100, 50, Instant.EPOCH, PublishedDigest.NONE));
+        var first = new ArrayDeque<Message>(List.of(changed(11)));
+        watches.add(
+                watchOf(() -> {
+                    if (first.isEmpty()) {
+                        throw new EtcdException(EtcdException.Kind.TOO_LARGE, "the cause");
+                    }
+                    return Optional.of(first.remove());
+                }));
+        watches.add(
+                watchOf(() -> {
+                    archiver.stop();
+                    return Optional.empty();
+                }));
+
+        archiver.archive();
+
+        assertThat(watchedFrom).containsExactly(11L, 101L);
+        assertThat(log.catalog().gaps())
+                .singleElement()
+                .returns(12L, Gap::first)
+                .returns(49L, Gap::last)
+                .returns("the cause", Gap::reason);
     }
 
     /// Uploading a large snapshot can take longer than etcd retains its history.

@@ -1,6 +1,7 @@
 package dev.quorate.backup.archiver;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.Clock;
 import dev.quorate.Deadline;
@@ -9,6 +10,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.WatchClient;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
 import dev.quorate.manager.etcd.WatchClient.StoreRevision;
@@ -23,6 +25,7 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -143,6 +146,45 @@ class ClusterSamplerTest {
             thread.interrupt();
             thread.join();
         }
+    }
+
+    @Test
+    void reportsARefusedPollUntilOneSucceeds(@TempDir Path spool) throws Exception {
+        var failures =
+                new ArrayDeque<>(List.of(EtcdException.Kind.OTHER, EtcdException.Kind.DENIED));
+        var changes =
+                (WatchClient)
+                        Proxy.newProxyInstance(
+                                WatchClient.class.getClassLoader(),
+                                new Class<?>[] {WatchClient.class},
+                                (_, _, _) -> {
+                                    if (!failures.isEmpty()) {
+                                        throw new EtcdException(failures.remove(), "the cause");
+                                    }
+                                    return new StoreRevision(7, 5);
+                                });
+        var progress = new ArchiverProgress(new Spool(new StoredClusterState(spool), "store"));
+        var clock = Clock.of(InstantSource.system());
+        var users = new AuthChangeSnapshots(_ -> {}, () -> AuthState.UNKNOWN, _ -> {}, clock);
+        var sampler =
+                new ClusterSampler(
+                        changes,
+                        ETCD,
+                        List::of,
+                        users,
+                        () -> {},
+                        ArchiveSettings.DEFAULT,
+                        progress,
+                        clock);
+
+        assertThatThrownBy(() -> sampler.pollRevision(FOLLOWER)).hasMessage("the cause");
+        assertThat(progress.status().problem()).isEmpty();
+
+        assertThatThrownBy(() -> sampler.pollRevision(FOLLOWER)).hasMessage("the cause");
+        assertThat(progress.status().problem().map(Problem::text)).contains("the cause");
+
+        sampler.pollRevision(FOLLOWER);
+        assertThat(progress.status().problem()).isEmpty();
     }
 
     /// A snapshot of a large database takes minutes.

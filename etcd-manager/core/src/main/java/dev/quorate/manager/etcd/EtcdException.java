@@ -46,6 +46,21 @@ public final class EtcdException extends Exception {
             return this == UNTRUSTED || this == SERVER_CERTIFICATE_EXPIRED;
         }
 
+        /// Returns whether the same call fails again until an operator changes something. etcd's
+        /// "too many requests" and "leader changed" are [#OTHER].
+        public boolean isPermanent() {
+            return switch (this) {
+                case UNTRUSTED,
+                        SERVER_CERTIFICATE_EXPIRED,
+                        TLS_FILES,
+                        DENIED,
+                        UNSUPPORTED,
+                        TOO_LARGE ->
+                        true;
+                case UNREACHABLE, DEADLINE, OUT_OF_RANGE, OTHER -> false;
+            };
+        }
+
         public boolean concernsTls() {
             return handshakeFailed() || this == TLS_FILES;
         }

@@ -18,10 +18,6 @@ import java.util.concurrent.TimeUnit;
 /// Keeps one connection per endpoint, all on the shared event loop. Blocking work runs on virtual
 /// threads.
 final class ChannelPool implements AutoCloseable {
-    /// etcd limits requests to 1.5 MiB by default, but a watch response fragment or a member list
-    /// can be larger. gRPC's default of 4 MiB is too small.
-    private static final int MESSAGE_BYTES_MAX = 64 * 1024 * 1024;
-
     private static final int KEEP_ALIVE_SECONDS = 10;
     private static final int KEEP_ALIVE_TIMEOUT_SECONDS = 5;
 
@@ -89,7 +85,7 @@ final class ChannelPool implements AutoCloseable {
                 .channelType(NioSocketChannel.class)
                 .executor(virtualThreads)
                 .offloadExecutor(virtualThreads)
-                .maxInboundMessageSize(MESSAGE_BYTES_MAX)
+                .maxInboundMessageSize(ResponseLimit.USUAL_BYTES)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 // A membership change must never be sent twice, and retries would delay probes.

@@ -66,6 +66,15 @@ final class GrpcFailures {
                 || errorText.equals("auth: revision in header is old");
     }
 
+    /// Returns whether etcd asks to repeat a request that had no effect. It reports "too many
+    /// requests" before proposing a write, and "leader changed" only for reads and leases
+    /// (`server/etcdserver/v3_server.go`, 3.5 to 3.7).
+    static boolean asksForRetry(Status status) {
+        var errorText = errorText(status);
+        return errorText.equals("etcdserver: too many requests")
+                || errorText.equals("etcdserver: leader changed");
+    }
+
     static EtcdException.Kind kind(Status status) {
         var errorText = errorText(status);
         if (isDeniedByServer(status) || isStaleToken(status)) {

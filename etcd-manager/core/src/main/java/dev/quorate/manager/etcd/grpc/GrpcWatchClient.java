@@ -36,6 +36,7 @@ public final class GrpcWatchClient implements WatchClient {
             (int) Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8);
 
     private final int wholeBytesMax;
+    private final int fragmentBytesMax;
     private final ChannelPool channels;
     private final AtomicBoolean fragmentsNeeded = new AtomicBoolean();
 
@@ -45,7 +46,13 @@ public final class GrpcWatchClient implements WatchClient {
 
     /// @param wholeBytesMax the size above which etcd must split a watch response into fragments
     public GrpcWatchClient(ClientCredentials credentials, int wholeBytesMax) {
+        this(credentials, wholeBytesMax, ResponseLimit.INDIVISIBLE_BYTES);
+    }
+
+    /// @param fragmentBytesMax the size above which a fragment ends the watch with `TOO_LARGE`
+    public GrpcWatchClient(ClientCredentials credentials, int wholeBytesMax, int fragmentBytesMax) {
         this.wholeBytesMax = wholeBytesMax;
+        this.fragmentBytesMax = fragmentBytesMax;
         this.channels = new ChannelPool(credentials);
     }
 
@@ -72,7 +79,13 @@ public final class GrpcWatchClient implements WatchClient {
     private WatchStream open(
             Endpoint endpoint, Connection connection, long startRevision, Duration deadline)
             throws EtcdException, StatusException, InterruptedException {
-        var call = new WatchCall(endpoint, connection.channel(), wholeBytesMax, fragmentsNeeded);
+        var call =
+                new WatchCall(
+                        endpoint,
+                        connection.channel(),
+                        wholeBytesMax,
+                        fragmentBytesMax,
+                        fragmentsNeeded);
         var opened = false;
         try {
             var refusal = call.open(startRevision, deadline);

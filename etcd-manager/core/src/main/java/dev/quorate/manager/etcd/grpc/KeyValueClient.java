@@ -1,5 +1,7 @@
 package dev.quorate.manager.etcd.grpc;
 
+import dev.quorate.Backoff;
+import dev.quorate.Deadline;
 import dev.quorate.Waiting;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
@@ -50,8 +52,8 @@ public final class KeyValueClient implements KeyClient {
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
     private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(5);
 
-    /// The launcher sets a 256 MiB heap, and a response is held in memory more than once.
-    private static final int RESPONSE_BYTES_MAX = 64 << 20;
+    private static final Duration RETRY_FIRST = Duration.ofMillis(50);
+    private static final Duration RETRY_MAX = Duration.ofSeconds(1);
 
     private final Client client;
     private final KV keys;
@@ -94,7 +96,7 @@ public final class KeyValueClient implements KeyClient {
                         // By default, a call to a cluster that is down would wait forever.
                         .waitForReady(false)
                         .interceptor(new Deadlines(deadline), login)
-                        .maxInboundMessageSize(RESPONSE_BYTES_MAX)
+                        .maxInboundMessageSize(ResponseLimit.USUAL_BYTES)
                         .keepaliveTime(KEEP_ALIVE)
                         .keepaliveTimeout(KEEP_ALIVE_TIMEOUT)
                         .build();
@@ -280,9 +282,27 @@ public final class KeyValueClient implements KeyClient {
     <T> T await(String call, Duration timeout, Supplier<CompletableFuture<T>> request)
             throws EtcdException, InterruptedException {
         try (var _ = Waiting.on("etcd at " + where)) {
-            return login.run(GrpcEtcd.within(timeout), () -> await(request.get(), timeout));
+            return login.run(GrpcEtcd.within(timeout), () -> send(request, timeout));
         } catch (StatusException e) {
             throw GrpcFailures.of(where, call, timeout, e.getStatus(), e);
+        }
+    }
+
+    /// Sends a request, and repeats it within the timeout while etcd asks for that.
+    private static <T> T send(Supplier<CompletableFuture<T>> request, Duration timeout)
+            throws StatusException, InterruptedException {
+        var end = Deadline.after(timeout);
+        var pauses = new Backoff(RETRY_FIRST, RETRY_MAX);
+        while (true) {
+            try {
+                return await(request.get(), Duration.ofNanos(end.remainingNanos()));
+            } catch (StatusException failed) {
+                if (!GrpcFailures.asksForRetry(failed.getStatus())
+                        || end.remainingNanos() < 2 * pauses.current().toNanos()) {
+                    throw failed;
+                }
+                Deadline.pause(pauses.next());
+            }
         }
     }
 

@@ -11,8 +11,8 @@ import io.etcd.jetcd.api.KVGrpc;
 import io.etcd.jetcd.api.KeyValue;
 import io.etcd.jetcd.api.RangeRequest;
 import io.etcd.jetcd.api.RangeResponse;
+import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
-import io.grpc.Status;
 import io.grpc.StatusException;
 
 import java.io.IOException;
@@ -90,12 +90,15 @@ public final class RangeReader implements AutoCloseable {
 
     private byte[] read(RangeRequest.Builder request) throws EtcdException, InterruptedException {
         while (true) {
+            boolean oneKey = request.getLimit() == 1;
+            int bytesMax = oneKey ? ResponseLimit.INDIVISIBLE_BYTES : ResponseLimit.USUAL_BYTES;
+            CallOptions options = GrpcEtcd.within(deadline).withMaxInboundMessageSize(bytesMax);
             try {
-                return channels.to(member).call(RANGE, request.build(), GrpcEtcd.within(deadline));
+                return channels.to(member).call(RANGE, request.build(), options);
             } catch (StatusException refused) {
-                if (request.getLimit() == 1
-                        || refused.getStatus().getCode() != Status.Code.RESOURCE_EXHAUSTED) {
-                    throw GrpcFailures.of(member, "range read", deadline, refused);
+                EtcdException failure = GrpcFailures.of(member, "range read", deadline, refused);
+                if (oneKey || failure.kind() != EtcdException.Kind.TOO_LARGE) {
+                    throw ResponseLimit.explain(failure, bytesMax);
                 }
                 request.setLimit(Math.max(1, request.getLimit() / PAGE_KEYS_MIN));
             }

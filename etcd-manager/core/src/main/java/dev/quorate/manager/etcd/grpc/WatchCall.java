@@ -49,6 +49,7 @@ final class WatchCall implements WatchStream {
     private final ClientCall<WatchRequest, WatchResponseDecoder> call;
     private final AtomicBoolean fragmentsNeeded;
     private final boolean fragmented;
+    private final int bytesMax;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     private final ArrayDeque<WatchResponseDecoder> queue = new ArrayDeque<>();
@@ -67,16 +68,20 @@ final class WatchCall implements WatchStream {
 
     /// @param fragmentsNeeded whether to ask for fragments; this watch sets it for the next one
     WatchCall(
-            Endpoint endpoint, Channel channel, int wholeBytesMax, AtomicBoolean fragmentsNeeded) {
+            Endpoint endpoint,
+            Channel channel,
+            int wholeBytesMax,
+            int fragmentBytesMax,
+            AtomicBoolean fragmentsNeeded) {
         this.fragmentsNeeded = fragmentsNeeded;
         this.fragmented = fragmentsNeeded.get();
+        this.bytesMax = fragmented ? fragmentBytesMax : wholeBytesMax;
         this.endpoint = endpoint;
         // The listener only queues messages, so it can run on the connection's thread.
         var options = CallOptions.DEFAULT.withExecutor(Runnable::run);
         this.call =
                 channel.newCall(
-                        WatchResponseDecoder.METHOD,
-                        fragmented ? options : options.withMaxInboundMessageSize(wholeBytesMax));
+                        WatchResponseDecoder.METHOD, options.withMaxInboundMessageSize(bytesMax));
     }
 
     /// Sends the request and waits until etcd confirms the watch.
@@ -174,13 +179,15 @@ final class WatchCall implements WatchStream {
                 requestMore();
                 return Optional.of(response);
             }
-            if (ended != null && ended.getCode() == Status.Code.RESOURCE_EXHAUSTED && !fragmented) {
+            if (ended != null
+                    && !fragmented
+                    && GrpcFailures.kind(ended) == EtcdException.Kind.TOO_LARGE) {
                 fragmentsNeeded.set(true);
                 return Optional.of(
                         new WatchResponseDecoder(false, new Message.Reopen(), 0, Optional.empty()));
             }
             if (ended != null) {
-                throw failed(ended);
+                throw ResponseLimit.explain(failed(ended), bytesMax);
             }
             return Optional.empty();
         } finally {
