@@ -2,10 +2,12 @@ package dev.quorate.restore.kubernetes;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
+import dev.quorate.Text;
 import dev.quorate.certs.Tls;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -51,7 +53,8 @@ public record Kubeconfig(
             return present.isEmpty() ? List.of(listed.getFirst()) : present;
         }
         var usual = Path.of(variables.getOrDefault("HOME", ""), ".kube", "config");
-        if (variables.containsKey("KUBERNETES_SERVICE_HOST") && !Files.exists(usual)) {
+        if (variables.containsKey("KUBERNETES_SERVICE_HOST")
+                && !Files.exists(usual, LinkOption.NOFOLLOW_LINKS)) {
             return List.of();
         }
         return List.of(usual);
@@ -78,6 +81,15 @@ public record Kubeconfig(
             return wanted.context().isPresent()
                     ? KubeconfigReader.read(files, wanted.context().get())
                     : KubeconfigReader.read(files);
+        }
+        if (wanted.context().isPresent()) {
+            throw ErrorCode.CONFIG_INVALID.error(
+                    Text.printable(
+                            "cannot use the Kubernetes context \"%s\": this pod has no kubeconfig"
+                                    .formatted(wanted.context().get())),
+                    Remedy.check(
+                            "set KUBECONFIG, or name no context to use the pod's service account,"
+                                    + " then run the same command again"));
         }
         var token = SERVICE_ACCOUNT.resolve("token");
         if (!Files.exists(token)) {

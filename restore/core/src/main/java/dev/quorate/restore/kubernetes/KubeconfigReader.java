@@ -40,7 +40,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /// Reads kubeconfig files with fabric8, and resolves one context. As in kubectl, the first file
 /// that defines a name or the current context wins.
@@ -192,16 +191,14 @@ final class KubeconfigReader {
                 cluster.content(
                         cluster.settings().getCertificateAuthorityData(),
                         cluster.settings().getCertificateAuthority());
-        ExecConfig plugin = user.settings().getExec();
-        JsonNode issued = plugin == null ? JSON.missingNode() : runPlugin(plugin, user.file());
-        Optional<String> token = token(user, issued);
+        Credentials credentials = credentials(user);
         // An unusable certificate may be in either file.
         Path source = cluster.file().equals(user.file()) ? user.file() : Path.of(fileList());
         return new Kubeconfig(
                 clusterName,
                 server,
-                Tls.context(source, cas, certificateAndKey(user, issued)),
-                token,
+                Tls.context(source, cas, credentials.certificateAndKey()),
+                credentials.token(),
                 contexts.size(),
                 () -> read(files, contextName));
     }
@@ -217,7 +214,12 @@ final class KubeconfigReader {
     private static void refuseUnsupported(Section<Cluster> cluster, Section<AuthInfo> user) {
         user.refuse("auth-provider", user.settings().getAuthProvider() != null);
         user.refuse("username", isSet(user.settings().getUsername()));
+        user.refuse("password", isSet(user.settings().getPassword()));
         user.refuse("as", isSet(user.settings().getAs()));
+        user.refuse("as-uid", isSet(user.settings().getAsUid()));
+        user.refuse("as-groups", !orEmpty(user.settings().getAsGroups()).isEmpty());
+        Map<String, List<String>> extra = user.settings().getAsUserExtra();
+        user.refuse("as-user-extra", extra != null && !extra.isEmpty());
         cluster.refuse("proxy-url", isSet(cluster.settings().getProxyUrl()));
         cluster.refuse(
                 "insecure-skip-tls-verify",
@@ -238,32 +240,64 @@ final class KubeconfigReader {
         return server;
     }
 
-    /// Returns the client certificate and its key as PEM.
-    private static Optional<String> certificateAndKey(Section<AuthInfo> user, JsonNode issued)
-            throws IOException {
-        var certificate = issued.path("clientCertificateData").asString("");
-        if (!certificate.isEmpty()) {
-            return Optional.of(certificate + "\n" + issued.path("clientKeyData").asString(""));
+    /// @param certificateAndKey as PEM
+    private record Credentials(Optional<String> certificateAndKey, Optional<String> token) {
+        boolean isEmpty() {
+            return certificateAndKey.isEmpty() && token.isEmpty();
         }
-        AuthInfo settings = user.settings();
-        String key = user.content(settings.getClientKeyData(), settings.getClientKey()).orElse("");
-        return user.content(settings.getClientCertificateData(), settings.getClientCertificate())
-                .map(pem -> pem + "\n" + key);
     }
 
-    private static Optional<String> token(Section<AuthInfo> user, JsonNode issued)
-            throws IOException {
-        Optional<String> inFile = user.content(null, user.settings().getTokenFile());
-        Optional<String> token =
-                Stream.of(issued.path("token").asString(""), orEmpty(user.settings().getToken()))
-                        .filter(KubeconfigReader::isSet)
-                        .findFirst()
-                        .or(() -> inFile)
-                        .map(String::strip);
-        if (token.isPresent() && !token.get().matches("\\p{Graph}+")) {
+    /// Returns a user's credentials. As in kubectl, the plugin runs only if there are no others
+    /// (client-go, `plugin/pkg/client/auth/exec/exec.go`, UpdateTransportConfig). Only a user
+    /// without any setting is anonymous.
+    private static Credentials credentials(Section<AuthInfo> user)
+            throws IOException, InterruptedException {
+        AuthInfo settings = user.settings();
+        Credentials credentials = storedCredentials(user);
+        ExecConfig plugin = settings.getExec();
+        if (credentials.isEmpty() && plugin != null) {
+            credentials = issuedCredentials(plugin, user.file());
+        }
+        if (credentials.isEmpty() && !settings.equals(new AuthInfo())) {
+            throw invalid(
+                    user.file(),
+                    "the user has no client certificate, bearer token or credential plugin, and no"
+                            + " other kind of authentication is supported");
+        }
+        if (credentials.token().filter(token -> !token.matches("\\p{Graph}+")).isPresent()) {
             throw invalid(user.file(), "the bearer token contains invalid characters");
         }
-        return token;
+        return credentials;
+    }
+
+    private static Credentials storedCredentials(Section<AuthInfo> user) throws IOException {
+        AuthInfo settings = user.settings();
+        String key = user.content(settings.getClientKeyData(), settings.getClientKey()).orElse("");
+        Optional<String> certificate =
+                user.content(settings.getClientCertificateData(), settings.getClientCertificate());
+        // The file comes first, as in kubectl (client-go, `transport/round_trippers.go`).
+        Optional<String> token =
+                user.content(null, settings.getTokenFile()).or(() -> ifSet(settings.getToken()));
+        return new Credentials(certificate.map(pem -> pem + "\n" + key), token.map(String::strip));
+    }
+
+    private static Credentials issuedCredentials(ExecConfig plugin, Path file)
+            throws IOException, InterruptedException {
+        JsonNode issued = runPlugin(plugin, file);
+        String key = issued.path("clientKeyData").asString("");
+        Optional<String> certificate = ifSet(issued.path("clientCertificateData").asString(""));
+        Optional<String> token = ifSet(issued.path("token").asString(""));
+        if (certificate.isEmpty() && token.isEmpty()) {
+            throw invalid(
+                    file,
+                    "credential plugin %s returned no token or certificate"
+                            .formatted(plugin.getCommand()));
+        }
+        return new Credentials(certificate.map(pem -> pem + "\n" + key), token.map(String::strip));
+    }
+
+    private static Optional<String> ifSet(@Nullable String setting) {
+        return Optional.ofNullable(setting).filter(KubeconfigReader::isSet);
     }
 
     /// Runs a credential plugin, and returns the status of its `ExecCredential`.

@@ -90,6 +90,12 @@ current-context: ignored
                     https://a | username: secret-token         | username is not supported
                     https://a | auth-provider: {name: oidc}    | auth-provider is not supported
                     https://a | exec: {command: "false"}       | credential plugin false exited with code 1
+                    https://a | exec: {command: "true"}        | credential plugin true returned no token
+                    https://a | password: secret-token         | password is not supported
+                    https://a | token: t, as-groups: [ops]     | as-groups is not supported
+                    https://a | token: t, as-uid: "7"          | as-uid is not supported
+                    https://a | passkey: secret-token          | no other kind of authentication
+                    https://a | client-key-data: AAAA          | no other kind of authentication
                     http://a  | token: secret-token            | must be an https:// URL
                     """)
     void refusesAFileWithoutQuotingItsCredentials(String server, String user, String cause) {
@@ -192,6 +198,31 @@ current-context: ignored
                 .isInstanceOfSatisfying(
                         OperatorException.class,
                         error -> assertThat(error.remedy().text()).contains("set KUBECONFIG"));
+    }
+
+    @Test
+    void choosesAmongSeveralCredentialsAsKubectlDoes() throws Exception {
+        Files.writeString(directory.resolve("token"), "file");
+
+        assertThat(read(SERVER, "token: text, tokenFile: token").token()).contains("file");
+        assertThat(read(SERVER, "token: text, exec: {command: 'false'}").token()).contains("text");
+        assertThat(read(SERVER, "").token()).isEmpty();
+    }
+
+    @Test
+    void serviceAccountDoesNotReplaceAContextOrABrokenLink() throws Exception {
+        var pod = Map.of("HOME", directory.toString(), "KUBERNETES_SERVICE_HOST", "127.0.0.1");
+        var wanted = new Kubeconfig.Selection(Optional.empty(), Optional.of("prod"));
+
+        assertThat(
+                        catchThrowableOfType(
+                                OperatorException.class,
+                                () -> Kubeconfig.find(wanted, pod, "rbac")))
+                .hasMessageContaining("context \"prod\": this pod has no kubeconfig");
+
+        Path link = Files.createDirectory(directory.resolve(".kube")).resolve("config");
+        Files.createSymbolicLink(link, directory.resolve("unmounted"));
+        assertThat(Kubeconfig.locate(pod)).containsExactly(link);
     }
 
     private Kubeconfig read(String server, String user) throws Exception {

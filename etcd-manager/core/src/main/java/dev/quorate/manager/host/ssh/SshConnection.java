@@ -144,11 +144,20 @@ public final class SshConnection {
                                 List.of(
                                         "IdentityFile=" + quoted(key).replace("%", "%%"),
                                         "IdentitiesOnly=yes")));
+        // ssh would skip the missing key, and log in with one that its configuration names.
+        if (target.identityFile().filter(SshConnection::isMissing).isPresent()) {
+            settings.add("PubkeyAuthentication=no");
+        }
         var options = new ArrayList<String>();
         settings.forEach(setting -> options.addAll(List.of("-o", setting)));
         target.port().ifPresent(port -> options.addAll(List.of("-p", port.toString())));
         target.user().ifPresent(user -> options.addAll(List.of("-l", user)));
         return options;
+    }
+
+    /// Returns whether ssh cannot identify a key. With an agent, the public half is enough.
+    private static boolean isMissing(Path key) {
+        return !Files.isReadable(key) && !Files.isReadable(Path.of(key + ".pub"));
     }
 
     /// Returns whether the server refuses the login without an SSH agent. False also stands for a
