@@ -331,7 +331,11 @@ class ArchitectureTest {
                     # A message may show only a key that is in the state, or that the operator has named.
                     VerifyingKey.fingerprint: AdoptionPlanner AdoptionService BackupInfo CatalogReader CertificateService ClusterRegistry Escrow FirstBackup KitFile KitReader KitRecord ManagerRecovery RecoveryCommand RegistrationService RunbookService SignedJson SigningKey SigningKeyRotation Successions UncoveredBackups
                     # URI finds no host in some names that etcdctl accepts. Use Urls for the URLs of etcd and S3.
-                    URI.getHost: Urls Download KubeconfigReader ListenAddress
+                    URI.getHost: Urls KubeconfigReader ListenAddress
+                    # HttpRoute builds each HTTP client, as direct or for the internet. The others read files of the jar, or belong to a store's SDK.
+                    URL.(openConnection|openStream|getContent): HttpRoute BuildVersion
+                    HttpClient.(newBuilder|newHttpClient): HttpRoute AzureConnection
+                    HttpRoute.internet: Channel HeartbeatSender NotificationService OfficialArchive
                     # One class decides whether a signature is trusted.
                     VerifyingKey.accepts: SignatureStatus VerifyingKey
                     # Other code asks Backup.trusted. These name the signer or its fault, or compare two keys.

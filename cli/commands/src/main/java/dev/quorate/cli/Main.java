@@ -10,6 +10,7 @@ import dev.quorate.cli.option.QuietOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.QuietOutput;
 import dev.quorate.daemon.DaemonLog;
+import dev.quorate.http.HttpRoute;
 import dev.quorate.io.DiskReserve;
 
 import picocli.CommandLine;
@@ -50,6 +51,7 @@ public final class Main {
     @SuppressWarnings("SystemOut") // picocli's default writer does not report a closed pipe
     public static void main(String[] args) {
         useSimpleLogger();
+        HttpRoute.allowProxyPasswords();
         Thread.setDefaultUncaughtExceptionHandler(ThreadFailures::failed);
         Preloading libraries = observesCluster(args) ? Preloading.start() : Preloading.NONE;
         var environment = Environment.ofProcess();

@@ -5,6 +5,7 @@ import dev.quorate.MonotonicClock;
 import dev.quorate.Problem;
 import dev.quorate.Stopwatch;
 import dev.quorate.app.notify.DaemonConfig.Heartbeat;
+import dev.quorate.http.HttpRoute;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,7 +71,7 @@ final class HeartbeatSender {
             return;
         }
         try {
-            heartbeat.url().send(new byte[0]);
+            heartbeat.url().send(HttpRoute.internet(System.getenv()), new byte[0]);
             due = new Deadline(now, heartbeat.every());
             if (!warned.isEmpty()) {
                 LOG.info("heartbeat resumed");

@@ -8,6 +8,9 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 
+import dev.quorate.app.notify.Alert;
+import dev.quorate.app.notify.Channel;
+import dev.quorate.app.notify.ReceiverUrl;
 import dev.quorate.app.notify.RpoGrace;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -20,6 +23,8 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import tools.jackson.databind.json.JsonMapper;
 
@@ -34,6 +39,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 
 /// Tests the daemon's notifications and heartbeat, and `daemon notify-test`.
@@ -151,6 +158,30 @@ class NotificationsIT {
                     .containsExactly("firing", "resolved");
             await().atMost(DEADLINE).until(() -> stack.activeAlerts().isEmpty());
             assertThat(daemon.errors()).doesNotContain("s3cret");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {-10, 0, 10})
+    void alertmanagerFiresAndResolvesWhateverTheClockSays(int minutesAhead) throws Exception {
+        try (var stack = new MonitoringStack(directory)) {
+            stack.startAlertmanager(receiver);
+            await().atMost(DEADLINE).ignoreExceptions().until(() -> stack.activeAlerts().isEmpty());
+            var channel =
+                    new Channel.Alertmanager(new ReceiverUrl(URI.create(stack.alertmanagerUrl())));
+            var labels = Map.of("alertname", PAUSED, "condition", "RepairPaused");
+            Instant start = Instant.now().plus(Duration.ofMinutes(minutesAhead));
+
+            channel.send(List.of(new Alert(labels, Map.of(), start, Optional.empty())), start);
+
+            assertThat(stack.activeAlerts()).hasSize(1);
+            receiver.await("/direct", PAUSED, "firing");
+
+            Instant end = Instant.now().plus(Duration.ofMinutes(minutesAhead));
+            channel.send(List.of(new Alert(labels, Map.of(), start, Optional.of(end))), end);
+
+            assertThat(stack.activeAlerts()).isEmpty();
+            receiver.await("/direct", PAUSED, "resolved");
         }
     }
 

@@ -28,9 +28,9 @@ import java.util.Optional;
         description = {
             "Install and start the daemon as a systemd service",
             "Writes /etc/systemd/system/quorate.service, which runs as the owner of the state"
-                + " directory. For a remote store, also copies its AWS_* or AZURE_* and the proxy"
-                + " variables to /etc/quorate/store.env (mode 0600). Succeeds only when the running"
-                + " daemon has reached each cluster and its backup store.",
+                + " directory. Copies the proxy variables, and AWS_* or AZURE_* for a remote store,"
+                + " to /etc/quorate/store.env (mode 0600). Succeeds only when the running daemon"
+                + " has reached each cluster and its backup store.",
             "Needs root. Options are saved in daemon.yaml in the state directory. Run it again to"
                 + " change options or the credentials; other options stay, and local members keep"
                 + " running. --dry-run prints the changes and the unit.",

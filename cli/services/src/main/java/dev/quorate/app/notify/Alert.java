@@ -159,6 +159,12 @@ public record Alert(
                 labels, annotations, startsAt, Optional.of(end.isAfter(startsAt) ? end : startsAt));
     }
 
+    /// Returns this alert with a start and an end that are not after the given time.
+    Alert endedBy(Instant latest) {
+        Instant end = endsAt.filter(latest::isAfter).orElse(latest);
+        return startingAt(startsAt.isAfter(end) ? end : startsAt).endingAt(end);
+    }
+
     boolean isAbout(Condition condition) {
         return label("condition").equals(condition.reason().text())
                 && label("subject").equals(condition.subject());

@@ -1,6 +1,7 @@
 package dev.quorate.app.notify;
 
 import dev.quorate.Text;
+import dev.quorate.http.HttpRoute;
 import dev.quorate.manager.json.JsonFormat;
 import dev.quorate.manager.release.ExternalCommand;
 
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -47,7 +49,7 @@ public sealed interface Channel {
 
         @Override
         public void send(List<Alert> alerts, Instant now) throws IOException {
-            url.send(json(Alert.webhookBody(alerts)));
+            url.send(HttpRoute.DIRECT, json(Alert.webhookBody(alerts)));
         }
     }
 
@@ -65,8 +67,12 @@ public sealed interface Channel {
 
         @Override
         public void send(List<Alert> alerts, Instant now) throws IOException {
+            send(alerts.getFirst(), HttpRoute.internet(System.getenv()));
+        }
+
+        void send(Alert alert, HttpRoute route) throws IOException {
             // By default, Slack turns each address into a link, also that of a file store.
-            url.send(json(Map.of("text", text(alerts.getFirst()), "parse", "none")));
+            url.send(route, json(Map.of("text", text(alert), "parse", "none")));
         }
 
         private static String text(Alert alert) {
@@ -109,10 +115,11 @@ public sealed interface Channel {
     }
 
     /// Posts to one Alertmanager instance (prometheus/alertmanager, `docs/alerts_api.md`).
+    ///
+    /// Alertmanager compares an alert's times with its own clock, and accepts an alert that has
+    /// ended by that clock without forwarding it. So no time depends on this machine's clock being
+    /// right.
     record Alertmanager(ReceiverUrl url) implements Channel {
-        /// Alertmanager resolves a firing alert that is not sent again within this time.
-        private static final Duration VALIDITY = Duration.ofMinutes(5);
-
         @Override
         public String name() {
             return "alertmanager " + url;
@@ -125,11 +132,22 @@ public sealed interface Channel {
 
         @Override
         public void send(List<Alert> alerts, Instant now) throws IOException {
-            List<Alert> dated =
-                    alerts.stream()
-                            .map(alert -> alert.endingAt(alert.endsAt().orElse(now.plus(VALIDITY))))
-                            .toList();
-            ReceiverUrl.parse(destination()).send(json(dated));
+            if (alerts.getFirst().endsAt().isEmpty()) {
+                post(alerts.stream().map(Alertmanager::firing).toList());
+                return;
+            }
+            // An alert keeps firing until its end. An empty request asks only for the time.
+            Instant latestEnd = post(List.of()).orElse(now);
+            post(alerts.stream().map(alert -> alert.endedBy(latestEnd)).toList());
+        }
+
+        /// Leaves out the times. The alert then lasts from its arrival, for `resolve_timeout`.
+        private static Map<String, Object> firing(Alert alert) {
+            return Map.of("labels", alert.labels(), "annotations", alert.annotations());
+        }
+
+        private Optional<Instant> post(List<?> alerts) throws IOException {
+            return ReceiverUrl.parse(destination()).send(HttpRoute.DIRECT, json(alerts));
         }
     }
 

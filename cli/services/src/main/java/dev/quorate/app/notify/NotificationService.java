@@ -5,6 +5,7 @@ import dev.quorate.ErrorText;
 import dev.quorate.Problem;
 import dev.quorate.Remedy;
 import dev.quorate.app.Clusters;
+import dev.quorate.http.HttpRoute;
 
 import java.io.IOException;
 import java.time.InstantSource;
@@ -17,9 +18,13 @@ import java.util.TreeMap;
 /// Sends a test alert to each channel.
 public final class NotificationService {
     private final Clusters clusters;
+    private final HttpRoute internet;
     private final InstantSource clock;
 
-    public NotificationService(Clusters clusters, InstantSource clock) {
+    /// @param daemonVariables the environment of the daemon, which selects the proxy for Slack
+    public NotificationService(
+            Clusters clusters, Map<String, String> daemonVariables, InstantSource clock) {
+        this.internet = HttpRoute.internet(daemonVariables);
         this.clusters = clusters;
         this.clock = clock;
     }
@@ -50,10 +55,10 @@ public final class NotificationService {
         for (var channel : config.channels()) {
             Optional<Problem> error = Optional.empty();
             try {
-                channel.send(List.of(alert), now);
+                send(channel, alert);
                 // Alertmanager would not forward an alert that ends at once. There, it expires.
                 if (!(channel instanceof Channel.Alertmanager)) {
-                    channel.send(List.of(alert.endingAt(clock.instant())), now);
+                    send(channel, alert.endingAt(clock.instant()));
                 }
             } catch (IOException failed) {
                 error =
@@ -63,5 +68,13 @@ public final class NotificationService {
             deliveries.add(new Delivery(channel.name(), error.isEmpty(), error));
         }
         return deliveries;
+    }
+
+    private void send(Channel channel, Alert alert) throws IOException, InterruptedException {
+        if (channel instanceof Channel.Slack slack) {
+            slack.send(alert, internet);
+        } else {
+            channel.send(List.of(alert), clock.instant());
+        }
     }
 }

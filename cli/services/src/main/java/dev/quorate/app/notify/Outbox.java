@@ -30,6 +30,9 @@ import java.util.function.Supplier;
 public final class Outbox {
     static final int PENDING_MAX = 1000;
 
+    /// Alertmanager needs a resolution again if it restarts before it has forwarded it.
+    private static final Duration RESOLUTION_REPEATS = Duration.ofMinutes(5);
+
     private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);
 
     private final Channel channel;
@@ -37,6 +40,10 @@ public final class Outbox {
     private final IncidentTracker incidents;
     private final List<Alert> pending = new ArrayList<>();
     private final Semaphore queued = new Semaphore(0);
+
+    /// The recent resolutions for Alertmanager, by fingerprint.
+    private final Map<String, Alert> resolved = new LinkedHashMap<>();
+
     private boolean unsaved;
 
     /// @param pending the notifications that the receiver has not accepted, oldest first
@@ -111,6 +118,8 @@ public final class Outbox {
                         .flatMap(each ->
                                 each.resolved(IncidentOutcome.handedOver(each, now), now).stream())
                         .toList());
+        // A repeated resolution would end an alert that the other daemon has sent since.
+        resolved.values().removeIf(alert -> alert.cluster().equals(cluster));
     }
 
     /// Applies a change, queues its alerts, and saves the outbox unless only texts have changed.
@@ -129,6 +138,11 @@ public final class Outbox {
     }
 
     private void queue(Alert alert) {
+        if (alert.endsAt().isEmpty()) {
+            resolved.remove(alert.fingerprint());
+        } else if (channel instanceof Channel.Alertmanager) {
+            resolved.put(alert.fingerprint(), alert);
+        }
         pending.add(alert);
         queued.release();
         if (pending.size() > PENDING_MAX) {
@@ -143,11 +157,15 @@ public final class Outbox {
         }
     }
 
-    /// Sends the queued notifications in order, and then repeats the firing alerts to Alertmanager.
-    /// A rejection delays only the same alert. No lock is held while the receiver responds.
+    /// Sends the queued notifications in order. For Alertmanager, it repeats the recent resolutions
+    /// before them, and the firing alerts after them. A rejection delays only the same alert. No
+    /// lock is held while the receiver responds.
     public void deliver(InstantSource clock) throws IOException, InterruptedException {
         queued.drainPermits();
         var rejected = new LinkedHashMap<String, RejectedException>();
+        for (Alert alert : deliveredResolutions(clock.instant())) {
+            var _ = send(List.of(alert), clock, new HashMap<>());
+        }
         for (List<Alert> notification : notifications()) {
             if (notification.stream().map(Alert::fingerprint).anyMatch(rejected::containsKey)) {
                 continue;
@@ -178,6 +196,15 @@ public final class Outbox {
             alerts.forEach(alert -> rejected.put(alert.fingerprint(), rejection));
             return false;
         }
+    }
+
+    private synchronized List<Alert> deliveredResolutions(Instant now) {
+        resolved.values()
+                .removeIf(alert -> {
+                    Duration age = Duration.between(alert.endsAt().orElseThrow(), now).abs();
+                    return age.compareTo(RESOLUTION_REPEATS) > 0;
+                });
+        return resolved.values().stream().filter(alert -> !pending.contains(alert)).toList();
     }
 
     private synchronized boolean endIsOutdated(Alert alert) {

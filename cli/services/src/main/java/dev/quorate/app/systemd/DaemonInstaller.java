@@ -35,6 +35,7 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.etcd.EtcdStateSettings;
+import dev.quorate.net.ProxyVariables;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -98,8 +99,7 @@ public final class DaemonInstaller {
             Alerting alerting,
             @JsonIgnore Optional<String> config) {}
 
-    /// @param copyCredentials whether to copy the stores' and the proxy's variables if a cluster
-    ///   has a remote store
+    /// @param copyCredentials whether to copy the variables of the proxy and of the remote stores
     public Plan plan(DaemonConfig config, DaemonOptions options, boolean copyCredentials)
             throws IOException {
         var root = clusters.stateRoot();
@@ -195,19 +195,19 @@ public final class DaemonInstaller {
         return remoteStores.stream().map(Stores::provider).distinct().toList();
     }
 
-    /// Returns the variables that these kinds of store read, including those for a proxy.
+    /// Returns the variables that these kinds of store read, and those for a proxy. Slack, the
+    /// heartbeat and downloads need the proxy with any store.
     private SortedMap<String, String> storeVariables(List<StoreProvider> providers) {
         var variables = new TreeMap<String, String>();
-        for (StoreProvider provider : providers) {
-            machine.environment()
-                    .forEach((name, value) -> {
-                        // An empty proxy variable is copied too, because it turns the proxy off.
-                        if (name.matches("(?i)(https?|no)_proxy")
-                                || (provider.readsVariable(name) && !value.isEmpty())) {
-                            variables.put(name, value);
-                        }
-                    });
-        }
+        machine.environment()
+                .forEach((name, value) -> {
+                    boolean read =
+                            providers.stream().anyMatch(provider -> provider.readsVariable(name));
+                    // An empty proxy variable is copied too, because it turns the proxy off.
+                    if (ProxyVariables.isVariable(name) || (read && !value.isEmpty())) {
+                        variables.put(name, value);
+                    }
+                });
         return variables;
     }
 

@@ -50,6 +50,19 @@ public final class SavedCredentials implements StoreOpener {
                 UnitFiles.CREDENTIALS);
     }
 
+    /// Returns the saved variables if a unit runs the daemon and this user may read them. Otherwise
+    /// returns the variables of this process.
+    public static Map<String, String> ofDaemon(Machine machine) {
+        if (machine.place() != Place.SERVER_WITH_UNIT) {
+            return machine.environment();
+        }
+        try {
+            return UnitFiles.variables(Files.readAllLines(UnitFiles.CREDENTIALS));
+        } catch (IOException _) {
+            return machine.environment();
+        }
+    }
+
     @Override
     public BackupStore open(StoreAddress address, StoreSettings settings) {
         return stores.open(address, withSaved(address, settings));

@@ -595,7 +595,7 @@ public final class Services {
     }
 
     public NotificationService notifications() {
-        return new NotificationService(clusters, clock());
+        return new NotificationService(clusters, SavedCredentials.ofDaemon(machine()), clock());
     }
 
     public OperationService operations() {

@@ -3,6 +3,8 @@ package dev.quorate.app.notify;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.sun.net.httpserver.HttpServer;
 
 import dev.quorate.app.status.model.Condition;
@@ -201,6 +203,46 @@ class OutboxTest {
                     .withMessage("HTTP status " + status);
 
             assertThat(count).hasValue(requests);
+        } finally {
+            server.stop(0);
+        }
+    }
+
+    @Test
+    void repeatsAResolutionToAlertmanagerForFiveMinutesUnlessItIsOutdated() throws Exception {
+        var resolutions = new AtomicInteger();
+        var server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        server.createContext(
+                "/",
+                exchange -> {
+                    if (new String(exchange.getRequestBody().readAllBytes(), UTF_8)
+                            .contains("endsAt")) {
+                        resolutions.incrementAndGet();
+                    }
+                    exchange.sendResponseHeaders(200, -1);
+                    exchange.close();
+                });
+        server.start();
+        try {
+            var url = ReceiverUrl.parse("http://127.0.0.1:" + server.getAddress().getPort());
+            var outbox = new Outbox(stateRoot, new Channel.Alertmanager(url));
+            for (String cluster : List.of("ended", "returns", "moves")) {
+                update(outbox, cluster, "a");
+                update(outbox, cluster);
+            }
+            outbox.deliver(CLOCK);
+            assertThat(resolutions.getAndSet(0)).isEqualTo(3);
+
+            outbox.deliver(CLOCK);
+            assertThat(resolutions.getAndSet(0)).isEqualTo(3);
+
+            update(outbox, "returns", "a");
+            outbox.forget("moves", NOON);
+            outbox.deliver(InstantSource.fixed(NOON.plusSeconds(300)));
+            assertThat(resolutions.getAndSet(0)).isEqualTo(1);
+
+            outbox.deliver(InstantSource.fixed(NOON.plusSeconds(360)));
+            assertThat(resolutions).hasValue(0);
         } finally {
             server.stop(0);
         }

@@ -11,6 +11,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import tools.jackson.databind.json.JsonMapper;
 
@@ -41,6 +43,7 @@ class SlackChannelTest {
 
     private final List<String> texts = new CopyOnWriteArrayList<>();
     private volatile int status = 200;
+    private volatile String answer = "/services/s3cret";
     private HttpServer server;
     private Channel slack;
 
@@ -57,8 +60,7 @@ class SlackChannelTest {
                                         .path("text")
                                         .asString());
                         exchange.sendResponseHeaders(status, 0);
-                        exchange.getResponseBody()
-                                .write(exchange.getRequestURI().toString().getBytes(UTF_8));
+                        exchange.getResponseBody().write(answer.getBytes(UTF_8));
                     }
                 });
         server.start();
@@ -109,6 +111,21 @@ class SlackChannelTest {
             Path file = files.findFirst().orElseThrow();
             assertThat(file + Files.readString(file)).contains("prod").doesNotContain("s3cret");
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "channel_is_archived, HTTP status 410: channel_is_archived",
+        "services, HTTP status 410",
+        "no such hook, HTTP status 410"
+    })
+    void showsAReasonOfOneWordThatIsNoPartOfTheUrl(String body, String message) {
+        status = 410;
+        answer = body;
+
+        assertThatIOException()
+                .isThrownBy(() -> slack.send(List.of(ALERT), NOON))
+                .withMessage(message);
     }
 
     @Test

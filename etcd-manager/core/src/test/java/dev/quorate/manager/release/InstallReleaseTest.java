@@ -8,6 +8,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -98,6 +99,19 @@ public class InstallReleaseTest {
 
         bench.with("QUORATE_ETCD_MIRROR", files.toUri());
         bench.releases().install(unknown, ReleaseProgress.SILENT).verify();
+    }
+
+    @Test
+    void downloadFollowsTheProxyVariablesAndNamesTheProxy() {
+        String proxy = "127.0.0.1:" + TestPorts.free();
+        bench.with("QUORATE_ETCD_MIRROR", "http://127.0.0.1:" + TestPorts.free())
+                .with("http_proxy", "http://ops:s3cret@" + proxy)
+                .without("QUORATE_ETCD_SHA256SUMS");
+
+        assertThat(refusal(() -> bench.releases().install(WANTED, ReleaseProgress.SILENT)))
+                .hasMessageContaining(
+                        "through the proxy http://%s (from http_proxy)".formatted(proxy))
+                .hasMessageNotContaining("s3cret");
     }
 
     @Test

@@ -4,6 +4,8 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Waiting;
+import dev.quorate.http.HttpRoute;
+import dev.quorate.http.RetryAfter;
 
 import io.fabric8.kubernetes.client.RequestConfigBuilder;
 import io.fabric8.kubernetes.client.http.HttpClient;
@@ -98,7 +100,7 @@ public final class KubeClient implements AutoCloseable {
                 new JdkHttpClientFactory() {
                     @Override
                     protected void additionalConfig(java.net.http.HttpClient.Builder builder) {
-                        builder.sslContext(tls);
+                        HttpRoute.direct(builder, tls);
                     }
                 };
         // By default, fabric8 repeats even a POST that the server may have applied.
@@ -239,7 +241,14 @@ public final class KubeClient implements AutoCloseable {
     private HttpResponse<String> exchange(HttpRequest.Builder request)
             throws IOException, InterruptedException {
         config.token().ifPresent(token -> request.setHeader("Authorization", "Bearer " + token));
-        return await(http.sendAsync(request.build(), String.class));
+        // A busy API server rejects requests with 429, and one that starts or stops with 429 or
+        // 503.
+        var retries = new RetryAfter(timeout);
+        HttpResponse<String> response;
+        do {
+            response = await(http.sendAsync(request.build(), String.class));
+        } while (retries.await(response.code(), response.header(RetryAfter.HEADER)));
+        return response;
     }
 
     private <T> T await(Future<T> answer) throws IOException, InterruptedException {

@@ -71,6 +71,22 @@ class KubeClientTest {
         assertThat(requests).hasSize(1);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {429, 503})
+    void repeatsARequestIfTheServerAsksForIt(int status) throws Exception {
+        var config =
+                serve(request ->
+                        request.response()
+                                .setStatusCode(requests.size() < 3 ? status : 201)
+                                .putHeader("Retry-After", "0")
+                                .end());
+
+        try (var api = new KubeClient(config)) {
+            assertThat(api.send("POST", "/jobs", OBJECT).status()).isEqualTo(201);
+        }
+        assertThat(requests).hasSize(3);
+    }
+
     @Test
     void doesNotRepeatARequestWhoseAnswerWasLost() throws Exception {
         try (var api = new KubeClient(serve(request -> request.connection().close()))) {

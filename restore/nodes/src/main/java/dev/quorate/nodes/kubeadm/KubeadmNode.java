@@ -11,6 +11,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.backup.repository.NodeFiles;
 import dev.quorate.certs.Tls;
+import dev.quorate.http.HttpRoute;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.host.ssh.AdoptedNode;
 import dev.quorate.manager.spec.AdoptedAccess;
@@ -22,7 +23,6 @@ import dev.quorate.restore.adopted.EtcdNode;
 import java.io.IOException;
 import java.lang.reflect.Member;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -351,7 +351,7 @@ public record KubeadmNode(AdoptedNode shell, EtcdManifest manifest, boolean runs
         var request =
                 HttpRequest.newBuilder(URI.create(server + "/readyz"))
                         .timeout(AdoptedSteps.PROBE_TIMEOUT);
-        try (var http = HttpClient.newBuilder().sslContext(tls).build()) {
+        try (var http = HttpRoute.directClient(tls)) {
             int status =
                     http.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode();
             return status == 200 ? "" : "/readyz returns HTTP status " + status;

@@ -29,10 +29,10 @@ import com.azure.storage.common.policy.RetryPolicyType;
 
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.StoreSettings.SavedVariables;
-import dev.quorate.backup.store.remote.ProxyVariables;
-import dev.quorate.backup.store.remote.ProxyVariables.Proxy;
 import dev.quorate.certs.Tls;
 import dev.quorate.manager.spec.value.AzureAddress;
+import dev.quorate.net.ProxyVariables;
+import dev.quorate.net.ProxyVariables.Proxy;
 import dev.quorate.net.Urls;
 
 import org.jspecify.annotations.Nullable;

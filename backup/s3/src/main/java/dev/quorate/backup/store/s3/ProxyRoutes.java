@@ -1,7 +1,7 @@
 package dev.quorate.backup.store.s3;
 
-import dev.quorate.backup.store.remote.ProxyVariables;
-import dev.quorate.backup.store.remote.ProxyVariables.Proxy;
+import dev.quorate.net.ProxyVariables;
+import dev.quorate.net.ProxyVariables.Proxy;
 
 import org.apache.hc.client5.http.auth.AuthScope;
 import org.apache.hc.client5.http.auth.Credentials;

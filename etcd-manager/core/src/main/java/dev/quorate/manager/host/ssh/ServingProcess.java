@@ -7,6 +7,7 @@ import dev.quorate.manager.host.HostScript;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Proxy;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -30,7 +31,7 @@ public record ServingProcess(SshConnection node, String address, int port) {
     public String copyPrograms(List<String> names, Path target)
             throws IOException, InterruptedException {
         var archive = target.resolveSibling(target.getFileName() + ".tar.gz");
-        try (var socket = new Socket()) {
+        try (var socket = new Socket(Proxy.NO_PROXY)) {
             socket.connect(new InetSocketAddress(address, port), CONNECT_MILLIS);
             var ends =
                     pattern(socket.getInetAddress(), socket.getPort())

@@ -5,6 +5,7 @@ import com.google.common.io.Resources;
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
+import dev.quorate.http.HttpRoute;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.Platform;
@@ -66,7 +67,7 @@ final class OfficialArchive implements BinarySource {
         progress.phase("Downloading " + name);
         var archive = workspace.scratch().resolve(name);
         var address = URI.create(folder + name);
-        var found = new Download(address, progress).to(archive, ARCHIVE_BYTES_MAX);
+        var found = new Download(address, route(), progress).to(archive, ARCHIVE_BYTES_MAX);
         if (!found.equals(expected)) {
             // Falling back to the next source would hide possible tampering.
             throw ErrorCode.CHECKSUM_MISMATCH.error(
@@ -96,14 +97,13 @@ final class OfficialArchive implements BinarySource {
         return listed(own + "\n" + known, name, file.orElse(PINS));
     }
 
-    private static Sha256 published(URI sums, String name)
-            throws IOException, InterruptedException {
+    private Sha256 published(URI sums, String name) throws IOException, InterruptedException {
         if (sums.getScheme().equals("http")) {
             throw new IOException(
                     "%s has no TLS, and no digest of %s is pinned; set %s to a local copy of the release's SHA256SUMS"
                             .formatted(MIRROR, name, PINS));
         }
-        var text = new Download(sums, ReleaseProgress.SILENT).text(SUMS_BYTES_MAX);
+        var text = new Download(sums, route(), ReleaseProgress.SILENT).text(SUMS_BYTES_MAX);
         return listed(text, name, sums.toString())
                 .orElseThrow(() -> new IOException("%s does not list %s".formatted(sums, name)));
     }
@@ -121,6 +121,10 @@ final class OfficialArchive implements BinarySource {
             }
         }
         return Optional.empty();
+    }
+
+    private HttpRoute route() {
+        return HttpRoute.internet(machine.environment());
     }
 
     private String base() {

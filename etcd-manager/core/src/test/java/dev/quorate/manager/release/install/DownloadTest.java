@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 
+import dev.quorate.http.HttpRoute;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.ReleaseProgress;
 import dev.quorate.manager.release.TestMachine;
+import dev.quorate.manager.spec.local.TestPorts;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -21,6 +23,8 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 
 class DownloadTest {
     private static final byte[] CONTENT = "x".repeat(100_000).getBytes(StandardCharsets.US_ASCII);
@@ -92,9 +96,58 @@ class DownloadTest {
                 .isThrownBy(() -> download("http://127.0.0.1:%d/x".formatted(port)).text(100));
     }
 
+    @Test
+    void repeatsARequestIfTheServerAsksForIt() throws Exception {
+        var requests = new AtomicInteger();
+        server.createContext(
+                "/busy",
+                exchange -> {
+                    exchange.getResponseHeaders().add("Retry-After", "0");
+                    answer(exchange, requests.incrementAndGet() < 3 ? 429 : 200, 0, CONTENT);
+                });
+
+        assertThat(download("/busy").text(CONTENT.length)).hasSize(CONTENT.length);
+        assertThat(requests).hasValue(3);
+    }
+
+    /// Nothing listens at the first URL, so only the proxy can answer for it.
+    @Test
+    void choosesTheProxyAgainAfterARedirect() throws Exception {
+        var route =
+                HttpRoute.internet(
+                        Map.of(
+                                "http_proxy", address("").toString(),
+                                "no_proxy", address("").getAuthority()));
+        server.removeContext("/file");
+        server.createContext(
+                "/file",
+                exchange -> {
+                    boolean proxied = exchange.getRequestURI().isAbsolute();
+                    answer(exchange, proxied ? 403 : 200, 0, CONTENT);
+                });
+        var url = URI.create("http://127.0.0.1:%d/moved".formatted(TestPorts.free()));
+
+        assertThat(new Download(url, route, ReleaseProgress.SILENT).text(CONTENT.length))
+                .hasSize(CONTENT.length);
+    }
+
+    @Test
+    void refusesARedirectToAFile() {
+        server.createContext(
+                "/local",
+                exchange -> {
+                    exchange.getResponseHeaders().add("Location", directory.toUri().toString());
+                    answer(exchange, 302, -1, new byte[0]);
+                });
+
+        assertThatIOException()
+                .isThrownBy(() -> download("/local").text(100))
+                .withMessageEndingWith("redirects to a URL that is not https");
+    }
+
     private Download download(String path) {
         var address = path.startsWith("/") ? address(path) : URI.create(path);
-        return new Download(address, ReleaseProgress.SILENT);
+        return new Download(address, HttpRoute.DIRECT, ReleaseProgress.SILENT);
     }
 
     private URI address(String path) {

@@ -1,8 +1,7 @@
-package dev.quorate.backup.store.remote;
+package dev.quorate.net;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
-import dev.quorate.net.Urls;
 
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -11,8 +10,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/// Selects the proxy for a store's server from the environment, with the rules that the AWS CLI and
-/// the Azure CLI have from Python (`getproxies_environment` and `proxy_bypass_environment`).
+/// Selects the proxy for a server from the environment, with the rules that the AWS CLI and the
+/// Azure CLI have from Python (`getproxies_environment` and `proxy_bypass_environment`).
 public final class ProxyVariables {
     /// A proxy and the variable that names it. Its text has no user name or password.
     ///
@@ -29,6 +28,11 @@ public final class ProxyVariables {
 
     public ProxyVariables(Map<String, String> variables) {
         this.variables = variables;
+    }
+
+    /// Returns whether a variable is one of those that select the proxy.
+    public static boolean isVariable(String name) {
+        return name.matches("(?i)(https?|no)_proxy");
     }
 
     /// @param port negative if the URL has none
