@@ -24,6 +24,9 @@ public final class S3Server implements AutoCloseable {
     public static final String ACCESS_KEY_ID = "tester";
     public static final String SECRET_ACCESS_KEY = "tester/secret+key=";
 
+    /// A name for a server without signatures that only a test's proxy can reach.
+    public static final String PROXIED_HOST = "store.invalid";
+
     private static final String LOOPBACK = "127.0.0.1";
     private static final List<String> SIGNATURES =
             List.of(
@@ -79,7 +82,11 @@ public final class S3Server implements AutoCloseable {
 
     /// Starts a server that ignores signatures, so that a proxy can modify requests.
     public static S3Server startWithoutSignatures(Path directory) throws IOException {
-        return start(directory, "http://" + LOOPBACK, List.of("s3proxy.authorization=none"));
+        // Without signatures, S3Proxy answers 403 for host names that it does not know.
+        return start(
+                directory,
+                "http://" + LOOPBACK,
+                List.of("s3proxy.authorization=none", "s3proxy.allowed-hosts=" + PROXIED_HOST));
     }
 
     /// Starts a server that requires signatures, and serves only below a path of its [#endpoint].
