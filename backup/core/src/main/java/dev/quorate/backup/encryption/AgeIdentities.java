@@ -175,6 +175,12 @@ public final class AgeIdentities {
     }
 
     private static RecipientStanzaReader key(Path file, int line, String text) {
+        if (text.startsWith("AGE-SECRET-KEY-PQ-") || text.startsWith("AGE-PLUGIN-")) {
+            throw refused(
+                    "%s:%d: a post-quantum or plugin identity of age; only X25519 is supported"
+                            .formatted(file, line),
+                    Remedy.check("use a file that has only AGE-SECRET-KEY-1... lines"));
+        }
         try {
             return X25519RecipientStanzaReaderFactory.newRecipientStanzaReader(text);
         } catch (GeneralSecurityException | IllegalArgumentException wrong) {

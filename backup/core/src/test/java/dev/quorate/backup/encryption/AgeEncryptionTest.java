@@ -180,4 +180,14 @@ class AgeEncryptionTest {
         }
         return encrypted.toByteArray();
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"AGE-SECRET-KEY-PQ-1GFPYYSJZ", "AGE-PLUGIN-YUBIKEY-1GFPYYSJZ"})
+    void saysThatOnlyX25519IdentitiesAreSupported(String identity) throws Exception {
+        var file = Files.writeString(directory.resolve("identity"), identity);
+
+        assertThatThrownBy(() -> AgeIdentities.read(file))
+                .hasMessageContaining("only X25519 is supported")
+                .hasMessageNotContaining("GFPYYSJZ");
+    }
 }

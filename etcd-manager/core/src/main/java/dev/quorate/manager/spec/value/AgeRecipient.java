@@ -8,6 +8,7 @@ import java.util.regex.Pattern;
 public final class AgeRecipient {
     private static final String PREFIX = "age1";
     private static final int LENGTH = 62;
+    private static final Pattern OTHER_TYPE = Pattern.compile("age1[a-z][a-z0-9._+-]{0,30}1");
     private static final Pattern NOT_BECH32 = Pattern.compile("[^02-9ac-hj-np-z]");
 
     private AgeRecipient() {}
@@ -19,6 +20,11 @@ public final class AgeRecipient {
         }
         if (!text.startsWith(PREFIX)) {
             throw invalid("it does not start with age1");
+        }
+        // Bech32 has no 1 after its separator, so this is another type, such as age1pq1.
+        if (OTHER_TYPE.matcher(text).lookingAt() && text.length() > LENGTH) {
+            throw new IllegalArgumentException(
+                    "is a post-quantum or plugin key of age; only X25519 is supported");
         }
         if (text.length() != LENGTH) {
             throw invalid("its length is %d, expected %d".formatted(text.length(), LENGTH));
