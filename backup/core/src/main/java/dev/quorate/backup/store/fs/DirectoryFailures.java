@@ -14,6 +14,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Objects;
 
 /// Translates the file system errors of a directory store into operator errors.
@@ -140,18 +141,40 @@ final class DirectoryFailures {
                 null);
     }
 
-    static OperatorException noLinks(Path target, Throwable cause) {
+    /// Returns whether link(2) has failed as it does without hard links: with EPERM on FAT,
+    /// EOPNOTSUPP on SMB, or ENOSYS on FUSE. The last wording is musl's.
+    static boolean refusesLinks(IOException e) {
+        return reason(e)
+                .matches(
+                        "(?s).*(Operation not (permitted|supported)|Function not implemented|Not"
+                                + " supported).*");
+    }
+
+    static OperatorException noLinks(Path target, Exception cause) {
+        String reason = "not supported";
+        if (cause instanceof IOException failed) {
+            reason = reason(failed).toLowerCase(Locale.ROOT);
+        }
+        String problem = "cannot create the hard link %s: %s".formatted(target, reason);
+        Remedy elsewhere =
+                Remedy.check(
+                        "choose a directory on a file system with hard links, or a remote store");
+        if (!reason.contains("not permitted")) {
+            return failure(
+                    ErrorCode.STORE_FAILED,
+                    problem + "; its file system has no hard links, which atomic writes require",
+                    elsewhere,
+                    cause);
+        }
         return failure(
                 ErrorCode.STORE_FAILED,
-                "cannot create the hard link %s: operation not permitted; the directory is immutable, or its file system has no hard links, which atomic writes require"
-                        .formatted(target),
+                problem
+                        + "; the directory is immutable, or its file system has no hard links,"
+                        + " which atomic writes require",
                 Remedy.shell("lsattr -d")
                         .with(target.resolveSibling(""))
                         .comment("shows i if it is immutable")
-                        .or(
-                                Remedy.check(
-                                        "choose a directory on another file system, or a remote"
-                                                + " store, if that is impossible")),
+                        .or(elsewhere),
                 cause);
     }
 

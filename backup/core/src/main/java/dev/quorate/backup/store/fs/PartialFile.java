@@ -117,8 +117,7 @@ final class PartialFile implements AutoCloseable {
         } catch (UnsupportedOperationException e) {
             throw DirectoryFailures.noLinks(target, e);
         } catch (FileSystemException e) {
-            // link(2) returns EPERM if the file system does not support hard links.
-            if (String.valueOf(e.getReason()).contains("Operation not permitted")) {
+            if (DirectoryFailures.refusesLinks(e)) {
                 throw DirectoryFailures.noLinks(target, e);
             }
             throw e;
