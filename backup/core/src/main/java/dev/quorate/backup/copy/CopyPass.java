@@ -15,6 +15,7 @@ import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.segment.SegmentException;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.VerifyingKey;
@@ -309,15 +310,14 @@ final class CopyPass {
         var in =
                 new DigestingInput(
                         ByteStreams.limit(content, expected.bytes() + 1), context.listener());
-        target.put(
-                key,
+        ObjectSource checked =
                 out -> {
                     ByteStreams.copy(in, out);
                     if (!in.drain().equals(expected)) {
                         throw new DocumentException("the data does not match the signed checksum");
                     }
-                },
-                PutCondition.ALWAYS);
+                };
+        target.put(key, ObjectSource.sized(expected.bytes(), checked), PutCondition.ALWAYS);
         if (!matches(target, key, expected)) {
             // Otherwise the next run would take the object for a complete copy.
             target.delete(key);

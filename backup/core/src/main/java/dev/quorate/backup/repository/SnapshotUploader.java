@@ -25,6 +25,7 @@ import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ClusterData;
 import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.PutResult;
 import dev.quorate.certs.SigningKey;
@@ -173,7 +174,12 @@ public final class SnapshotUploader {
         context.before().pass();
         context.listener().started("checking and uploading", Files.size(file));
         var encoder = new SnapshotEncoder(file, draft, layout.cluster(), context.listener());
-        var stored = put(data, new ClusterData(draft.recipients().texts(), encoder));
+        var stored =
+                put(
+                        data,
+                        new ClusterData(
+                                draft.recipients().texts(),
+                                ObjectSource.sized(Files.size(file), encoder)));
         return new Upload(draft, data, encoder, stored);
     }
 

@@ -12,4 +12,9 @@ public record ClusterData(List<String> recipients, ObjectSource content) impleme
     public void writeTo(OutputStream out) throws IOException, InterruptedException {
         content.writeTo(out);
     }
+
+    @Override
+    public long expectedBytes() {
+        return content.expectedBytes();
+    }
 }

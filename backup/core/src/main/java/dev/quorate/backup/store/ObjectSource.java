@@ -12,6 +12,27 @@ import java.io.OutputStream;
 public interface ObjectSource {
     void writeTo(OutputStream out) throws IOException, InterruptedException;
 
+    /// Returns roughly the most that [#writeTo] writes, or 0 if that is unknown. A remote store
+    /// needs this for an object above 78 GiB, to choose the size of its parts.
+    default long expectedBytes() {
+        return 0;
+    }
+
+    /// Returns a source that announces its size.
+    static ObjectSource sized(long expectedBytes, ObjectSource content) {
+        return new ObjectSource() {
+            @Override
+            public void writeTo(OutputStream out) throws IOException, InterruptedException {
+                content.writeTo(out);
+            }
+
+            @Override
+            public long expectedBytes() {
+                return expectedBytes;
+            }
+        };
+    }
+
     static ObjectSource of(byte[] bytes) {
         return out -> out.write(bytes);
     }

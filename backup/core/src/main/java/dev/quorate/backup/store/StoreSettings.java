@@ -9,10 +9,10 @@ import java.util.Optional;
 ///
 /// @param keys the S3 keys; if empty, the default AWS sources are searched (environment, profile,
 ///   instance role)
-/// @param partBytes the size of the first parts of a multipart upload, at least 5 MiB (S3's
+/// @param partBytes the usual size of the parts of a multipart upload, at least 5 MiB (S3's
 ///   minimum)
 /// @param partsInFlight the number of parts uploaded concurrently; memory use is about `partBytes`
-///   × (this + 1) for objects up to 50 GiB
+///   × (this + 1) for objects up to 77 GiB
 /// @param attempts the total number of attempts per call
 /// @param attemptTimeout for one attempt of a small call; uploads get more time according to their
 ///   size. In a directory, it is the limit for each step of a call.

@@ -59,7 +59,8 @@ final class AzureStore implements BackupStore {
     public PutResult put(ObjectKey key, ObjectSource source, PutCondition condition)
             throws IOException, InterruptedException {
         checkAccount();
-        try (var upload = new AzureUpload(container, key.text(), settings)) {
+        try (var upload =
+                new AzureUpload(container, key.text(), settings, source.expectedBytes())) {
             var out = new DigestingOutput(upload.content());
             source.writeTo(out);
             upload.content().finish();

@@ -25,10 +25,10 @@ final class AzureUpload implements PartUpload.Sender, AutoCloseable {
     private final UUID id = UUID.randomUUID();
     private final PartUpload content;
 
-    AzureUpload(AzureContainer container, String name, StoreSettings settings) {
+    AzureUpload(AzureContainer container, String name, StoreSettings settings, long expectedBytes) {
         this.container = container;
         this.name = name;
-        this.content = new PartUpload(this, settings);
+        this.content = new PartUpload(this, settings, expectedBytes);
     }
 
     /// Returns the sink of the blob's bytes.

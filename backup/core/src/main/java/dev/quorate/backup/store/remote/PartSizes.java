@@ -1,21 +1,20 @@
 package dev.quorate.backup.store.remote;
 
-/// Chooses part sizes for an upload of unknown length. Parts start small to save memory and double
-/// periodically, so that S3's maximum of 10,000 parts can hold its maximum object size of 5 TiB.
-///
-/// Starting at 8 MiB, parts are 8 MiB up to 6 GiB, 16 MiB up to 18 GiB, 32 MiB up to 43 GiB, and
-/// finally 1 GiB.
+/// Chooses the size of an upload's parts. All but the last have the same size, because Cloudflare
+/// R2 refuses others. Parts of 8 MiB hold 78 GiB, and only larger objects need more memory.
 final class PartSizes {
+    /// The limit of S3.
     static final int PARTS_MAX = 10_000;
 
-    private static final int DOUBLED_EVERY = 800;
+    /// Leaves room for the few bytes that compression and encryption add to random data.
+    private static final int PARTS_PLANNED = 9_900;
+
     private static final int PART_BYTES_MAX = 1 << 30;
 
     private PartSizes() {}
 
-    /// @param number from 1 to [#PARTS_MAX]
-    static int bytesOf(int number, int firstBytes) {
-        var doublings = (number - 1) / DOUBLED_EVERY;
-        return (int) Math.min((long) firstBytes << Math.min(doublings, 30), PART_BYTES_MAX);
+    /// @param expectedBytes see [dev.quorate.backup.store.ObjectSource#expectedBytes]
+    static int of(long expectedBytes, int bytesMin) {
+        return Math.clamp(Math.ceilDiv(expectedBytes, PARTS_PLANNED), bytesMin, PART_BYTES_MAX);
     }
 }

@@ -16,11 +16,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// Cuts a stream of unknown length into parts, and sends several at a time. Content that fits in
-/// one part is only buffered, so that the store can write it with a single request.
+/// Cuts a stream of unknown length into equal parts, and sends several at a time. Content that fits
+/// in one part is only buffered, so that the store can write it with a single request.
 ///
-/// The current part and the parts in flight together use less than (`partsInFlight` + 1) parts of
-/// memory, until a single part grows beyond that.
+/// The current part and the parts in flight together use at most (`partsInFlight` + 1) parts of the
+/// usual size. Fewer are in flight if they are larger.
 public final class PartUpload implements ByteSink, AutoCloseable {
     /// Sends the parts of one object to a store.
     public interface Sender {
@@ -40,6 +40,7 @@ public final class PartUpload implements ByteSink, AutoCloseable {
 
     private final Sender sender;
     private final StoreSettings settings;
+    private final int partBytes;
     private final int bytesInFlightMax;
     private final Semaphore bytesInFlight;
     private final ExecutorService senders = Executors.newVirtualThreadPerTaskExecutor();
@@ -54,7 +55,9 @@ public final class PartUpload implements ByteSink, AutoCloseable {
     private byte[] buffer;
     private int filled;
 
-    public PartUpload(Sender sender, StoreSettings settings) {
+    /// @param expectedBytes see [dev.quorate.backup.store.ObjectSource#expectedBytes]
+    public PartUpload(Sender sender, StoreSettings settings, long expectedBytes) {
+        this.partBytes = PartSizes.of(expectedBytes, settings.partBytes());
         this.sender = sender;
         this.settings = settings;
         this.bytesInFlightMax =
@@ -71,7 +74,7 @@ public final class PartUpload implements ByteSink, AutoCloseable {
         var from = offset;
         var left = length;
         while (left > 0) {
-            if (filled == partBytes()) {
+            if (filled == partBytes) {
                 sendPart();
             }
             makeRoom(left);
@@ -103,24 +106,18 @@ public final class PartUpload implements ByteSink, AutoCloseable {
         return ByteBuffer.wrap(buffer, 0, filled);
     }
 
-    private int partBytes() {
-        return PartSizes.bytesOf(partNumber, settings.partBytes());
-    }
-
     private void makeRoom(int wanted) {
         if (filled == buffer.length) {
             var grown =
-                    parts() > 0
-                            ? partBytes()
-                            : Math.max(2L * buffer.length, (long) filled + wanted);
-            buffer = Arrays.copyOf(buffer, (int) Math.min(grown, partBytes()));
+                    parts() > 0 ? partBytes : Math.max(2L * buffer.length, (long) filled + wanted);
+            buffer = Arrays.copyOf(buffer, (int) Math.min(grown, partBytes));
         }
     }
 
     private void sendPart() throws IOException {
         throwFailure();
         if (partNumber > PartSizes.PARTS_MAX) {
-            throw new IllegalStateException("the object is larger than 5 TiB");
+            throw new IllegalStateException("the object is larger than announced");
         }
         if (parts() == 0) {
             sender.begin();
@@ -133,7 +130,7 @@ public final class PartUpload implements ByteSink, AutoCloseable {
         senders.execute(() -> send(number, part, length, permits));
         partNumber++;
         var reused = spare.poll();
-        buffer = reused != null && reused.length == partBytes() ? reused : EMPTY;
+        buffer = reused != null ? reused : EMPTY;
         filled = 0;
     }
 

@@ -5,38 +5,44 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.backup.store.StoreSettings;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.util.concurrent.ConcurrentSkipListMap;
 
 class PartSizesTest {
-    private static final int FIRST = StoreSettings.DEFAULT.partBytes();
+    private static final int USUAL = StoreSettings.DEFAULT.partBytes();
 
-    @Test
-    void tenThousandPartsHoldFiveTebibytes() {
-        assertThat(sum(PartSizes.PARTS_MAX)).isGreaterThanOrEqualTo(5L << 40);
+    @ParameterizedTest
+    @ValueSource(longs = {0, 1, 8L << 30, 77L << 30})
+    void usesTheUsualSizeUpToSeventySevenGibibytes(long bytes) {
+        assertThat(PartSizes.of(bytes, USUAL)).isEqualTo(USUAL);
     }
 
-    @Test
-    void usesSmallPartsForFirstSixGibibytes() {
-        assertThat(sum(800)).isGreaterThan(6L << 30);
-        assertThat(PartSizes.bytesOf(800, FIRST)).isEqualTo(FIRST);
-        assertThat(PartSizes.bytesOf(801, FIRST)).isEqualTo(2 * FIRST);
+    @ParameterizedTest
+    @ValueSource(longs = {77L << 30, 78L << 30, 100L << 30, 5L << 40})
+    void tenThousandPartsHoldMoreThanTheExpectedSize(long bytes) {
+        assertThat((long) PartSizes.of(bytes, USUAL) * PartSizes.PARTS_MAX)
+                .isGreaterThan(bytes + bytes / 200);
     }
 
-    /// S3 requires at least 5 MiB for every part except the last.
+    /// Cloudflare R2 refuses an upload whose parts differ.
     @Test
-    void partsNeverShrinkAndFitIntoAnArray() {
-        var before = 0;
-        for (var number = 1; number <= PartSizes.PARTS_MAX; number++) {
-            var bytes = PartSizes.bytesOf(number, FIRST);
-            assertThat(bytes).isGreaterThanOrEqualTo(before).isLessThanOrEqualTo(1 << 30);
-            before = bytes;
+    void allPartsButTheLastHaveOneSize() throws IOException {
+        var sizes = new ConcurrentSkipListMap<Integer, Integer>();
+        var block = new byte[StoreSettings.PART_BYTES_MIN];
+        try (var upload =
+                new PartUpload(
+                        (number, _, length) -> sizes.put(number, length),
+                        StoreSettings.DEFAULT,
+                        0)) {
+            for (long bytes = 0; bytes < 7L << 30; bytes += block.length) {
+                upload.write(block, 0, block.length);
+            }
+            upload.finish();
         }
-    }
 
-    private static long sum(int parts) {
-        var sum = 0L;
-        for (var number = 1; number <= parts; number++) {
-            sum += PartSizes.bytesOf(number, FIRST);
-        }
-        return sum;
+        assertThat(sizes.headMap(sizes.lastKey()).values()).hasSize(896).containsOnly(USUAL);
     }
 }

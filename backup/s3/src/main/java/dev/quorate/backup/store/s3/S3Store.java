@@ -2,7 +2,9 @@ package dev.quorate.backup.store.s3;
 
 import dev.quorate.Backoff;
 import dev.quorate.Deadline;
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.DatedBytes;
 import dev.quorate.backup.store.KeyPrefix;
@@ -55,7 +57,8 @@ public final class S3Store implements BackupStore {
     public PutResult put(ObjectKey key, ObjectSource source, PutCondition condition)
             throws IOException, InterruptedException {
         checkAccess();
-        try (var upload = new S3Upload(bucket, key.text(), settings, stale)) {
+        try (var upload =
+                new S3Upload(bucket, key.text(), settings, stale, source.expectedBytes())) {
             var out = new DigestingOutput(upload.content());
             source.writeTo(out);
             upload.content().finish();
@@ -84,8 +87,11 @@ public final class S3Store implements BackupStore {
     }
 
     private PutResult publishIfAbsent(S3Upload upload, WriteCheck check) throws IOException {
+        boolean contended = false;
         for (var attempt = 0; attempt < CONFLICT_ATTEMPTS_MAX; attempt++) {
-            switch (upload.publish(true)) {
+            WriteOutcome outcome = upload.publish(true);
+            contended = outcome == WriteOutcome.CONFLICT;
+            switch (outcome) {
                 case WRITTEN -> {
                     return check.stored();
                 }
@@ -104,6 +110,13 @@ public final class S3Store implements BackupStore {
                     Deadline.park(Backoff.doubled(CONFLICT_PAUSE, attempt, Duration.ofSeconds(2)));
                 }
             }
+        }
+        if (contended) {
+            throw ErrorCode.STORE_UNREACHABLE.error(
+                    "cannot write %s/%s: the server returned 409 (conflict with another request) %d times"
+                            .formatted(address, check.key(), CONFLICT_ATTEMPTS_MAX),
+                    "No object in the backup store was changed.",
+                    Remedy.check("wait and run the command again"));
         }
         throw check.vanished(address);
     }

@@ -32,11 +32,16 @@ final class S3Upload implements PartUpload.Sender, AutoCloseable {
     private volatile Optional<String> uploadId = Optional.empty();
     private boolean published;
 
-    S3Upload(S3Bucket bucket, String name, StoreSettings settings, StaleUploads stale) {
+    S3Upload(
+            S3Bucket bucket,
+            String name,
+            StoreSettings settings,
+            StaleUploads stale,
+            long expectedBytes) {
         this.bucket = bucket;
         this.name = name;
         this.stale = stale;
-        this.content = new PartUpload(this, settings);
+        this.content = new PartUpload(this, settings, expectedBytes);
     }
 
     /// Returns the sink of the object's bytes.
