@@ -85,15 +85,17 @@ record AzureConnection(
 
     /// Uses the process's own variables if they have credentials, and otherwise the daemon's.
     ///
-    /// @throws dev.quorate.OperatorException if there are no credentials
+    /// @throws dev.quorate.OperatorException if there are no credentials, or unsupported ones
     static AzureConnection of(
             AzureAddress address, StoreSettings settings, Map<String, String> environment) {
         var own = new AzureVariables(environment);
+        own.requireSupportedLogin(address.account());
         Optional<SavedVariables> saved = Optional.empty();
         if (own.sourceFor(address.account()).isEmpty()) {
             saved = settings.saved();
         }
         AzureVariables variables = saved.map(file -> new AzureVariables(file.values())).orElse(own);
+        variables.requireSupportedLogin(address.account());
         String source =
                 variables
                         .sourceFor(address.account())
@@ -275,13 +277,6 @@ record AzureConnection(
     }
 
     private TokenCredential managedIdentity() {
-        if (source.equals(CLIENT) && variables.get("AZURE_CLIENT_SECRET").isPresent()) {
-            throw invalid(
-                    "AZURE_CLIENT_SECRET is set, but Quorate cannot log in as a service principal"
-                            + " with a secret",
-                    "set %s or %s, or unset the secret to use a managed identity"
-                            .formatted(KEY, SAS));
-        }
         // The metadata service has no TLS, and refuses requests through a proxy.
         var builder =
                 new ManagedIdentityCredentialBuilder()

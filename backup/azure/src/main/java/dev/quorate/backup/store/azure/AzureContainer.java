@@ -29,6 +29,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.ThreadFailure;
 import dev.quorate.Waiting;
+import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.azure.AzureFailures.Request;
@@ -355,6 +356,7 @@ final class AzureContainer {
                                 .stream()
                                 .filter(item -> Boolean.TRUE.equals(item.isPrefix()))
                                 .map(item -> relative(item.getName()).replaceFirst("/$", ""))
+                                .filter(name -> ObjectKey.ofListed(name).isPresent())
                                 .toList());
     }
 

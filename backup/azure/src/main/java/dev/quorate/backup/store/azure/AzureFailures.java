@@ -6,6 +6,8 @@ import com.azure.storage.blob.models.BlobStorageException;
 import com.google.common.base.Ascii;
 import com.google.common.base.Throwables;
 import com.microsoft.aad.msal4j.MsalException;
+import com.microsoft.aad.msal4j.MsalServiceException;
+import com.microsoft.aad.msal4j.MsalThrottlingException;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.ErrorText;
@@ -85,14 +87,37 @@ record AzureFailures(
                 return ofResponse(response);
             }
             if (cause instanceof ClientAuthenticationException || cause instanceof MsalException) {
-                return error(
-                        ErrorCode.STORE_LOGIN_FAILED,
-                        "cannot get a token for %s: %s"
-                                .formatted(connection.origin(), reason(causes)),
-                        Remedy.check("check the identity; see docs/guide/azure.md"));
+                return withoutToken(causes);
             }
         }
         return withoutResponse(causes);
+    }
+
+    private OperatorException withoutToken(List<Throwable> causes) {
+        String problem =
+                "cannot get a token for %s: %s".formatted(connection.origin(), reason(causes));
+        if (causes.stream().anyMatch(AzureFailures::isBusyLogin)) {
+            return error(
+                    ErrorCode.STORE_UNREACHABLE,
+                    problem,
+                    Remedy.check("wait and run the command again"));
+        }
+        return error(
+                ErrorCode.STORE_LOGIN_FAILED,
+                problem,
+                Remedy.check("check the identity; see docs/guide/azure.md"));
+    }
+
+    private static boolean isBusyLogin(Throwable cause) {
+        return cause instanceof MsalThrottlingException
+                || (cause instanceof MsalServiceException response
+                        && response.statusCode() != null
+                        && isTransient(response.statusCode()));
+    }
+
+    /// Returns whether a status asks for a retry, as that of `ServerBusy` does.
+    private static boolean isTransient(int status) {
+        return status == 408 || status == 429 || status >= 500;
     }
 
     private OperatorException ofResponse(BlobStorageException response) {
@@ -171,7 +196,7 @@ record AzureFailures(
                             "check %s: an identity needs the role Storage Blob Data Contributor, and a SAS the permissions read, write, delete and list"
                                     .formatted(connection.origin())));
         }
-        if (status == 429 || status >= 500) {
+        if (isTransient(status)) {
             return uncertain(
                     "%s returned %s".formatted(server(), answer),
                     Remedy.check(
@@ -227,8 +252,11 @@ record AzureFailures(
         return error(
                 ErrorCode.OBJECT_IN_COLD_STORAGE,
                 problem,
-                rehydrate.comment(
-                        "rehydrates the cluster's blobs, which takes hours and has a fee"));
+                Remedy.check("suspend the lifecycle rule first, or it archives the blobs again")
+                        .then(
+                                rehydrate.comment(
+                                        "rehydrates the cluster's blobs, which takes hours and has"
+                                                + " a fee")));
     }
 
     private Remedy az(String command, String... arguments) {

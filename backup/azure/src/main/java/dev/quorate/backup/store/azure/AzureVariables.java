@@ -3,6 +3,7 @@ package dev.quorate.backup.store.azure;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.Text;
 import dev.quorate.manager.spec.value.AzureAddress;
 import dev.quorate.manager.spec.value.AzureAddressParser;
 
@@ -41,6 +42,9 @@ record AzureVariables(Map<String, String> values) {
 
     private static final String MANAGED_IDENTITY = "ManagedIdentityCredential";
 
+    private static final String PRINCIPAL_SECRETS =
+            "AZURE_(CLIENT_SECRET|CLIENT_CERTIFICATE_\\w+|USERNAME|PASSWORD)";
+
     Optional<String> get(String name) {
         return Optional.ofNullable(values.get(name))
                 .map(String::strip)
@@ -61,6 +65,44 @@ record AzureVariables(Map<String, String> values) {
         return SOURCES.stream()
                 .filter(name -> isSource(name) && applies(name, account))
                 .findFirst();
+    }
+
+    /// Refuses variables that select a login of `azure-identity` which Quorate does not have.
+    /// Otherwise another identity, or the daemon's credentials, would take its place.
+    void requireSupportedLogin(String account) {
+        String source = sourceFor(account).orElse("");
+        if (List.of(CONNECTION_STRING, KEY, SAS).contains(source)) {
+            return;
+        }
+        Optional<String> secret =
+                values.keySet().stream()
+                        .filter(name -> name.matches(PRINCIPAL_SECRETS) && get(name).isPresent())
+                        .sorted()
+                        .findFirst();
+        // A workload identity logs in as the same client.
+        if (secret.isPresent() && !source.equals(TOKEN_FILE)) {
+            throw invalid(
+                    "%s is set, but Quorate cannot log in as a service principal or a user"
+                            .formatted(secret.get()),
+                    "set %s or %s, or unset %s".formatted(KEY, SAS, secret.get()));
+        }
+        Optional<String> selected = get(SELECTION);
+        if (selected.isPresent() && !selects(selected.get(), source)) {
+            throw invalid(
+                    "%s selects %s, which Quorate cannot use with these variables"
+                            .formatted(SELECTION, Text.printable(selected.get())),
+                    "set %s or %s, or unset %s".formatted(KEY, SAS, SELECTION));
+        }
+    }
+
+    /// Returns whether a value of [#SELECTION] includes the identity of a source.
+    private static boolean selects(String selection, String source) {
+        if (selection.equalsIgnoreCase("WorkloadIdentityCredential")) {
+            return source.equals(TOKEN_FILE);
+        }
+        return !source.isEmpty()
+                && (selection.equalsIgnoreCase(MANAGED_IDENTITY)
+                        || selection.equalsIgnoreCase("prod"));
     }
 
     private boolean isSource(String name) {

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.microsoft.aad.msal4j.MsalServiceException;
+import com.microsoft.aad.msal4j.MsalThrottlingException;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
@@ -141,6 +143,69 @@ class AzureStoreTest {
                         "409 BlobImmutableDueToPolicy (The blob is immutable");
         assertThat(replacing.remedy().text()).contains("without an immutability policy");
         assertThat(deleting.remedy().text()).contains("wait until the protection has ended");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"408, RequestTimeout", "500, OperationTimedOut", "503, ServerBusy"})
+    void requestToRetryIsAnOutage(int status, String code) {
+        AzureStore store =
+                storeAt(exchange -> {
+                    if (asksForAccount(exchange)) {
+                        succeed(exchange, "x-ms-is-hns-enabled", "false");
+                    } else {
+                        fail(exchange, status, code, "Retry.");
+                    }
+                });
+
+        assertThat(catchThrowableOfType(OperatorException.class, () -> store.delete(KEY)).code())
+                .isEqualTo(ErrorCode.STORE_UNREACHABLE);
+    }
+
+    @Test
+    void throttledLoginIsAnOutage() {
+        var connection =
+                AzureConnection.of(
+                        new AzureAddress("acme", "backups", "", Optional.empty()),
+                        StoreSettings.DEFAULT,
+                        Map.of(AzureVariables.CLIENT, "client"));
+        var failures =
+                new AzureFailures(connection, Optional.empty(), AzureFailures.Request.READ, "a");
+
+        assertThat(failures.of(new MsalThrottlingException(1000)).code())
+                .isEqualTo(ErrorCode.STORE_UNREACHABLE);
+        assertThat(failures.of(new MsalServiceException("refused", "invalid_client")).code())
+                .isEqualTo(ErrorCode.STORE_LOGIN_FAILED);
+    }
+
+    /// Azure encodes the names that XML cannot represent.
+    @Test
+    void ignoresEncodedNames() throws IOException {
+        String blob =
+                "<Blob>%s<Properties><Last-Modified>Mon, 04 Jan 2027 10:00:00"
+                    + " GMT</Last-Modified><Content-Length>7</Content-Length></Properties></Blob>";
+        String blobs =
+                blob.formatted("<Name>etcd/prod/a</Name>")
+                        + blob.formatted("<Name Encoded=\"true\">etcd%2Fprod%2F%EF%BF%BF</Name>");
+        String folders =
+                "<BlobPrefix><Name>etcd/prod/</Name></BlobPrefix><BlobPrefix><Name"
+                        + " Encoded=\"true\">etcd%2F%EF%BF%BF%2F</Name></BlobPrefix>";
+        AzureStore store =
+                storeAt(exchange -> {
+                    boolean delimited = exchange.getRequestURI().getQuery().contains("delimiter=");
+                    byte[] page =
+                            "<EnumerationResults><Blobs>%s</Blobs><NextMarker/></EnumerationResults>"
+                                    .formatted(delimited ? folders : blobs)
+                                    .getBytes(UTF_8);
+                    try (exchange) {
+                        exchange.getResponseHeaders().add("Content-Type", "application/xml");
+                        exchange.sendResponseHeaders(200, page.length);
+                        exchange.getResponseBody().write(page);
+                    }
+                });
+
+        assertThat(store.list("prod/").map(object -> object.key().text()))
+                .containsExactly("prod/a");
+        assertThat(store.folders()).containsExactly("prod");
     }
 
     /// Azure may end a page early, even before its first blob.

@@ -115,6 +115,15 @@ class AzureVariablesTest {
                 .isEqualTo("AZURE_STORAGE_SAS_TOKEN");
         assertThat(AzureConnection.of(ACME, settings, environment("CS=AccountName=other")).origin())
                 .isEqualTo("AZURE_STORAGE_KEY (saved in /store.env)");
+        assertThatThrownBy(() -> AzureConnection.of(ACME, settings, environment("CLIENT_SECRET=s")))
+                .hasMessageContaining("service principal");
+        assertThat(
+                        AzureConnection.of(
+                                        ACME,
+                                        settings,
+                                        environment("CLIENT_SECRET=s STORAGE_KEY=b"))
+                                .origin())
+                .isEqualTo("AZURE_STORAGE_KEY");
     }
 
     @ParameterizedTest
@@ -128,6 +137,12 @@ class AzureVariablesTest {
                     CS=hunter2                                            | neither an AccountKey nor
                     CS=AccountName=other;AccountKey=hunter2               | is for the account other
                     CLIENT_ID=c CLIENT_SECRET=hunter2                     | service principal
+                    CLIENT_ID=c CLIENT_CERTIFICATE_PATH=/hunter2.pem      | service principal
+                    CLIENT_ID=c USERNAME=jane PASSWORD=hunter2            | service principal or a user
+                    CLIENT_SECRET=hunter2                                 | service principal
+                    CLIENT_ID=c TOKEN_CREDENTIALS=AzureCliCredential      | selects AzureCliCredential
+                    CLIENT_ID=c TOKEN_CREDENTIALS=WorkloadIdentityCredential | selects WorkloadIdentity
+                    TOKEN_CREDENTIALS=dev                                 | selects dev
                     FEDERATED_TOKEN_FILE=/dev/null CLIENT_ID=c            | AZURE_TENANT_ID is not
                     FEDERATED_TOKEN_FILE=/absent                          | cannot read /absent
                     """)
