@@ -324,12 +324,12 @@ class ArchitectureTest {
             textBlock =
                     """
                     # StoredInput limits each read, and tells an unreadable object from an outage.
-                    (Azure|Backup|Directory|Fenced|Kept|PastS3|S3)Store.open: StoredInput DirectoryStore FencedStore KeptStore WriteCheck
-                    (Backup|Directory|Fenced|Kept|PastS3|S3)Store.readDated: StoredInput FencedStore KeptStore
+                    (Azure|Backup|Directory|Fenced|Kept|Past|PastS3|S3)Store.open: StoredInput AuthenticVersions DirectoryStore FencedStore KeptStore WriteCheck
+                    (Backup|Directory|Fenced|Kept|Past|PastS3|S3)Store.readDated: StoredInput AuthenticVersions FencedStore KeptStore
                     # These check the key and the name, and drop the padding.
                     Pass.keep: DocumentScan SegmentFetcher
                     # A message may show only a key that is in the state, or that the operator has named.
-                    VerifyingKey.fingerprint: AdoptionPlanner AdoptionService BackupInfo CatalogReader CertificateService ClusterRegistry Escrow FirstBackup KitFile KitReader KitRecord ManagerRecovery RecoveryCommand RegistrationService RunbookService SignedJson SigningKey SigningKeyRotation Successions UncoveredBackups
+                    VerifyingKey.fingerprint: AdoptionPlanner AdoptionService AuthenticVersions BackupInfo CatalogReader CertificateService ClusterRegistry Escrow FirstBackup KitFile KitReader KitRecord ManagerRecovery RecoveryCommand RegistrationService RunbookService SignedJson SigningKey SigningKeyRotation Successions UncoveredBackups VersionCheck
                     # URI finds no host in some names that etcdctl accepts. Use Urls for the URLs of etcd and S3.
                     URI.getHost: Urls KubeconfigReader ListenAddress
                     # HttpRoute builds each HTTP client, as direct or for the internet. The others read files of the jar, or belong to a store's SDK.

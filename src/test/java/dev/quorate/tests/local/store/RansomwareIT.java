@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
@@ -263,6 +264,38 @@ class RansomwareIT {
         run("cluster apply -c prod --wait --confirm prod -f " + spec).expect(0);
         run("backup now -c prod --wait").expect(0);
         assertThat(loss()).isEmpty();
+    }
+
+    /// MinIO takes a version's time from the writer. On AWS, a slow multipart upload has this
+    /// effect.
+    @Test
+    void readsTheOriginalsBehindBackdatedVersions() throws Exception {
+        var daemon = startDaemon();
+        awaitFirstBackup();
+        long revision = archive("genuine");
+        daemon.kill();
+        var before = Instant.now().plusSeconds(1);
+        try (var attacker = server.client(stolen)) {
+            for (S3Object object : attacker.listObjectsV2(list -> list.bucket(BUCKET)).contents()) {
+                var request = PutObjectRequest.builder().bucket(BUCKET).key(object.key());
+                String backdated = object.lastModified().plusMillis(2).toString();
+                request.overrideConfiguration(
+                        http -> http.putHeader("X-Minio-Source-Mtime", backdated));
+                attacker.putObject(
+                        request.build(),
+                        RequestBody.fromBytes(new byte[Math.toIntExact(object.size())]));
+            }
+        }
+        await().until(() -> Instant.now().isAfter(before));
+        Path file = directory.resolve("restored.db");
+
+        onNewMachine("backup verify --all", before).expect(0);
+        onNewMachine("restore run --to-revision %d --to-file %s".formatted(revision, file), before)
+                .expect(0);
+        onNewMachine("backup copy --to file://" + directory.resolve("copy"), before).expect(0);
+        run("backup verify --all -c prod --store-time " + before).expect(0);
+
+        assertThat(file).content(ISO_8859_1).contains("genuine");
     }
 
     @Test

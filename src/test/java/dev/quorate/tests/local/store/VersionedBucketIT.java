@@ -169,7 +169,8 @@ class VersionedBucketIT {
         }
     }
 
-    /// Shows a limit that the guide describes: `--store-time` relies on the server's times.
+    /// Shows a limit: without a signature to tell them apart, only the server's times order
+    /// versions.
     @Test
     void backdatedVersionHidesButDoesNotDestroyTheOriginal() throws Exception {
         server.createLockedBucket("bucket");

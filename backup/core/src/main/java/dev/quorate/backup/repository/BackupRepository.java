@@ -108,6 +108,7 @@ public final class BackupRepository {
     public static BackupRepository of(BackupStore store, StoreAddress address, Cluster cluster)
             throws IOException {
         var key = cluster.pki().signer().verifyingKey();
+        AuthenticVersions.expect(store, key);
         var name = "index-%08x".formatted(address.id().hashCode());
         Optional<Path> file = Optional.empty();
         // A store that is opened with --store-time shows the past, which must not enter the index.
@@ -154,6 +155,7 @@ public final class BackupRepository {
     /// Returns a copy whose catalog has all backups of this key and its predecessors, and only a
     /// few others. Without a key, the catalog has the newest 1,000 backups.
     public BackupRepository trusting(VerifyingKey key) {
+        AuthenticVersions.expect(store, key);
         return new BackupRepository(
                 store,
                 layout,

@@ -229,6 +229,11 @@ public final class FencedStore implements BackupStore {
                                 + " that manager, not from the store");
     }
 
+    /// Returns the store behind the fence, which only reading may use.
+    BackupStore unfenced() {
+        return store;
+    }
+
     private static void refuse(OperatorException refusal) {
         throw refusal;
     }

@@ -3,6 +3,7 @@ package dev.quorate.backup.repository;
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.PastStore;
 import dev.quorate.backup.store.StoreProvider;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.fs.DirectoryCalls;
@@ -55,7 +56,8 @@ public final class Stores {
     }
 
     public static BackupStore open(StoreAddress address, StoreSettings settings) {
-        return provider(address).open(address, settings);
+        BackupStore store = provider(address).open(address, settings);
+        return store instanceof PastStore past ? new AuthenticVersions(past) : store;
     }
 
     /// Opens a store and creates its directory if necessary, but not the parent directories. A

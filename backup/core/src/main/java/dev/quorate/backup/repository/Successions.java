@@ -65,6 +65,7 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
     /// Returns a key that accepts the signers with these fingerprints and their endorsements, or
     /// empty if none of them has signed anything in the repository.
     public Optional<VerifyingKey> trust(List<String> fingerprints) throws IOException {
+        AuthenticVersions.expect(store, fingerprints);
         var signers = successors(key -> fingerprints.contains(key.fingerprint()));
         new RepositoryOwnership(store, layout, RecordIndex.none(store, layout), false)
                 .signer()

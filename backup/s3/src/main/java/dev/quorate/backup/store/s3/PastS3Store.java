@@ -5,10 +5,10 @@ import com.google.common.cache.CacheBuilder;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
-import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.DatedBytes;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
+import dev.quorate.backup.store.PastStore;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.PutResult;
 import dev.quorate.backup.store.StoreCapabilities;
@@ -25,13 +25,16 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /// A read-only view of a versioned bucket as it was just before a time, by the bucket's clock.
-public final class PastS3Store implements BackupStore {
+public final class PastS3Store implements PastStore {
     private static final int CACHED_VERSIONS = 100_000;
 
     private final S3Address address;
@@ -40,29 +43,70 @@ public final class PastS3Store implements BackupStore {
     private final int attempts;
 
     /// Saves a listing for each object that is read. The past does not change.
-    private final Cache<ObjectKey, Version> listed =
-            CacheBuilder.newBuilder().maximumSize(CACHED_VERSIONS).build();
+    private final Cache<ObjectKey, Entry> listed;
+
+    /// The version that this view shows in place of the newest.
+    private final @Nullable Entry pinned;
 
     private volatile boolean checked;
 
     /// @param id null for a delete marker
-    private record Version(StoredObject object, @Nullable String id) {}
+    /// @param replaces whether the listing has an older entry for the name
+    private record Entry(StoredObject object, @Nullable String id, boolean replaces) {}
 
     public PastS3Store(S3Address address, Instant time, StoreSettings settings) {
         this.address = address;
         this.bucket = new S3Bucket(address, settings);
         this.time = time;
         this.attempts = settings.attempts();
+        this.listed = CacheBuilder.newBuilder().maximumSize(CACHED_VERSIONS).build();
+        this.pinned = null;
+    }
+
+    private PastS3Store(PastS3Store whole, Entry pinned) {
+        this.address = whole.address;
+        this.bucket = whole.bucket;
+        this.time = whole.time;
+        this.attempts = whole.attempts;
+        this.listed = whole.listed;
+        this.pinned = pinned;
+    }
+
+    @Override
+    public boolean wasReplaced(ObjectKey key) throws IOException {
+        return version(key).filter(Entry::replaces).isPresent();
+    }
+
+    @Override
+    public List<Version> versions(ObjectKey key) throws IOException {
+        var entries = new ArrayList<Entry>();
+        var listing = new Listing(key.text());
+        boolean more = true;
+        // Anyone who can write to the bucket decides how many there are.
+        while (more && entries.size() < CACHED_VERSIONS) {
+            more =
+                    listing.fetch((name, entry) -> {
+                        if (name.equals(key)) {
+                            entries.add(entry);
+                        }
+                    });
+        }
+        // The sort is stable, so equal times have the order of [#newer].
+        return entries.stream()
+                .sorted(Comparator.comparing((Entry entry) -> entry.object().modified()).reversed())
+                .takeWhile(entry -> entry.id() != null)
+                .map(entry -> new Version(entry.object(), new PastS3Store(this, entry)))
+                .toList();
     }
 
     @Override
     public Stream<StoredObject> list(String folder) throws IOException {
-        return versions(folder).map(Version::object);
+        return newest(folder).map(Entry::object);
     }
 
     @Override
     public Optional<StoredObject> find(ObjectKey key) throws IOException {
-        return version(key).map(Version::object);
+        return version(key).map(Entry::object);
     }
 
     @Override
@@ -76,19 +120,22 @@ public final class PastS3Store implements BackupStore {
 
     @Override
     public DatedBytes readDated(ObjectKey key, long offset, int length) throws IOException {
-        Version version =
+        Entry version =
                 version(key).orElseThrow(() -> new NoSuchFileException(bucket.key(key.text())));
         try (var download = S3Download.open(bucket, key.text(), version.id(), offset, attempts)) {
             return download.readDated(length);
         }
     }
 
-    private Optional<Version> version(ObjectKey key) throws IOException {
+    private Optional<Entry> version(ObjectKey key) throws IOException {
+        if (pinned != null && pinned.object().key().equals(key)) {
+            return Optional.of(pinned);
+        }
         var known = listed.getIfPresent(key);
         try {
             return known != null
                     ? Optional.of(known)
-                    : versions(key.text())
+                    : newest(key.text())
                             .findFirst()
                             .filter(first -> first.object().key().equals(key));
         } catch (UncheckedIOException e) {
@@ -96,7 +143,7 @@ public final class PastS3Store implements BackupStore {
         }
     }
 
-    private Stream<Version> versions(String prefix) throws IOException {
+    private Stream<Entry> newest(String prefix) throws IOException {
         if (!checked && protection().equals(StoreProtection.NONE)) {
             throw ErrorCode.USAGE.error(
                     "cannot read %s as of an earlier time: the bucket is not versioned"
@@ -109,19 +156,20 @@ public final class PastS3Store implements BackupStore {
                 .map(this::remember);
     }
 
-    private Version remember(Version version) {
+    private Entry remember(Entry version) {
         listed.put(version.object().key(), version);
         return version;
     }
 
     /// Times may be truncated to seconds. Among equal times, the first version is the newest, and
     /// data is preferred to a delete marker.
-    private static Version newer(Version first, Version next) {
-        return next.object().modified().isAfter(first.object().modified()) ? next : first;
+    private static Entry newer(Entry first, Entry next) {
+        Entry newer = next.object().modified().isAfter(first.object().modified()) ? next : first;
+        return new Entry(newer.object(), newer.id(), true);
     }
 
     /// Fetches the versions and delete markers from before the time.
-    private final class Listing implements SortedListing.Pages<Version> {
+    private final class Listing implements SortedListing.Pages<Entry> {
         private final String prefix;
         private @Nullable String keyMarker;
         private @Nullable String versionMarker;
@@ -131,7 +179,7 @@ public final class PastS3Store implements BackupStore {
         }
 
         @Override
-        public boolean fetch(BiConsumer<ObjectKey, Version> entries) throws IOException {
+        public boolean fetch(BiConsumer<ObjectKey, Entry> entries) throws IOException {
             var page = bucket.versions(prefix, keyMarker, versionMarker);
             for (var each : page.versions()) {
                 add(
@@ -160,7 +208,7 @@ public final class PastS3Store implements BackupStore {
         }
 
         private void add(
-                BiConsumer<ObjectKey, Version> entries,
+                BiConsumer<ObjectKey, Entry> entries,
                 String name,
                 long bytes,
                 Instant modified,
@@ -170,7 +218,10 @@ public final class PastS3Store implements BackupStore {
                         .ifPresent(key ->
                                 entries.accept(
                                         key,
-                                        new Version(new StoredObject(key, bytes, modified), id)));
+                                        new Entry(
+                                                new StoredObject(key, bytes, modified),
+                                                id,
+                                                false)));
             }
         }
     }
