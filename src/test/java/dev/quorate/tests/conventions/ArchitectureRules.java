@@ -147,6 +147,7 @@ final class ArchitectureRules {
         rules.put("objects are read inside the guard", GuardRules.objectsAreReadInsideTheGuard());
         rules.put(
                 "questions about keys use the reader", GuardRules.questionsAboutKeysUseTheReader());
+        rules.put("store requests are built once", GuardRules.storeRequestsAreBuiltOnce());
         rules.put("prunes are in the history", GuardRules.prunesAreInTheHistory());
         rules.put("plan uses only spec and values of observe", planUsesOnlyValues());
         rules.put("pure code uses no I/O, threads or libraries", pureUsesNoIo());

@@ -69,6 +69,17 @@ class ArchitectureRulesTest {
                             "dev.quorate.app.kube.Downloader",
                             "class Downloader { interface LogCursor {} LogCursor cursor; }"),
                     planted(
+                            "store requests are built once",
+                            "dev.quorate.backup.store.s3.Sweeper",
+                            "class Sweeper { Object o(software.amazon.awssdk.services.s3.S3Client"
+                                    + " c) { return c.listBuckets(); } }"),
+                    planted(
+                            "store requests are built once",
+                            "dev.quorate.backup.store.s3.S3Bucket",
+                            "class S3Bucket { software.amazon.awssdk.services.s3.S3Client c; Object"
+                                    + " a() { return c.listBuckets(); } Object b() { return"
+                                    + " c.listBucketsPaginator(); } }"),
+                    planted(
                             "prunes are in the history",
                             "dev.quorate.app.jobs.Sweeper",
                             "class Sweeper { Object o = new dev.quorate.backup.retention.Pruner();"
@@ -300,10 +311,19 @@ class ArchitectureRulesTest {
     /// Stubs of the libraries that planted classes use.
     private static final List<Planted> LIBRARIES =
             Stream.concat(
-                            ArchitectureRules.LIBRARIES.keySet().stream()
-                                    .filter(library -> !library.startsWith("com.sun.")),
-                            Stream.of("org.slf4j", "org.mockito"))
-                    .map(library -> planted("", library + ".Some", "public class Some {}"))
+                            Stream.concat(
+                                            ArchitectureRules.LIBRARIES.keySet().stream()
+                                                    .filter(library ->
+                                                            !library.startsWith("com.sun.")),
+                                            Stream.of("org.slf4j", "org.mockito"))
+                                    .map(library ->
+                                            planted("", library + ".Some", "public class Some {}")),
+                            Stream.of(
+                                    planted(
+                                            "",
+                                            "software.amazon.awssdk.services.s3.S3Client",
+                                            "public interface S3Client { Object listBuckets();"
+                                                    + " Object listBucketsPaginator(); }")))
                     .toList();
 
     @TempDir private static Path classes;

@@ -12,12 +12,14 @@ import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/// The rules that keep code from bypassing `DiskReserve`, `ObjectGuard` and `ClusterPruner`.
+/// The rules that keep code from bypassing `DiskReserve`, `ObjectGuard`, `ClusterPruner` and the
+/// classes that send the requests of a store.
 final class GuardRules {
     private static final Pattern RAW_WRITE =
             Pattern.compile(
@@ -68,6 +70,13 @@ final class GuardRules {
 
     private static final String PRUNER = "dev.quorate.backup.retention.Pruner";
 
+    private static final Pattern STORE_CLIENT =
+            Pattern.compile(
+                    "(software\\.amazon\\.awssdk\\.services|com\\.azure\\.storage)\\..*Client");
+
+    private static final Pattern NO_REQUEST =
+            Pattern.compile("builder|getAccountUrl|get\\w+Client");
+
     private GuardRules() {}
 
     static ArchRule writersLeaveTheReserve() {
@@ -90,6 +99,45 @@ final class GuardRules {
                                     call.getTargetOwner().getSimpleName().equals("DiskReserve"));
         }
         return RAW_WRITE.matcher(target).matches() && !RAW_WRITERS.contains(name);
+    }
+
+    /// A fix for a kind of request, such as a missing parameter, must reach every such request. So
+    /// only the classes that translate a service's errors use its client, and one method calls each
+    /// operation. The SDK's credential providers build the requests to STS.
+    static ArchRule storeRequestsAreBuiltOnce() {
+        return classes()
+                .that(DescribedPredicate.describe("are no tests", type -> !isTest(type)))
+                .should(
+                        new ArchCondition<>("build each request to a store in one place") {
+                            @Override
+                            public void check(JavaClass type, ConditionEvents events) {
+                                checkStoreRequests(type, events);
+                            }
+                        });
+    }
+
+    private static void checkStoreRequests(JavaClass type, ConditionEvents events) {
+        var builders = new HashMap<String, JavaCodeUnit>();
+        for (JavaAccess<?> access : type.getAccessesFromSelf()) {
+            String client = access.getTargetOwner().getName();
+            String operation =
+                    access.getName().replaceFirst("(Paginator|WithResponse|AsBytes)$", "");
+            if (!STORE_CLIENT.matcher(client).matches()
+                    || NO_REQUEST.matcher(operation).matches()) {
+                continue;
+            }
+            String owner = "AzureContainer";
+            if (client.startsWith("software.")) {
+                owner =
+                        operation.matches("get(Bucket|ObjectLock).*")
+                                ? "BucketSettings"
+                                : "S3Bucket";
+            }
+            JavaCodeUnit first = builders.computeIfAbsent(operation, _ -> access.getOrigin());
+            if (!type.getSimpleName().equals(owner) || !first.equals(access.getOrigin())) {
+                events.add(SimpleConditionEvent.violated(type, access.getDescription()));
+            }
+        }
     }
 
     static ArchRule prunesAreInTheHistory() {

@@ -229,6 +229,25 @@ class S3EnvironmentIT {
     }
 
     @Test
+    void refusesProfileOfAwsLoginInsteadOfUsingTheContainersRole() throws Exception {
+        profiles("[profile jane]\nlogin_session = arn:aws:iam::123456789012:user/jane\n");
+        String container = trust + "AWS_CONTAINER_CREDENTIALS_FULL_URI=http://" + dead;
+
+        list(container + " AWS_DEFAULT_PROFILE=jane")
+                .expectRefusal(
+                        11,
+                        "cannot log in with login_session",
+                        "eval \"$(aws configure export-credentials --format env --profile jane)\"");
+        list(container)
+                .expectRefusal(
+                        11,
+                        "cannot get credentials from the container's role",
+                        "Connection refused");
+
+        assertThat(tls.requests()).isEmpty();
+    }
+
+    @Test
     void namesProxyThatFailed() throws Exception {
         var proxyAt = KEYS + trust + "HTTPS_PROXY=http://ops:hunter@";
 
@@ -251,8 +270,7 @@ class S3EnvironmentIT {
         run(
                         KEYS + "HTTP_PROXY=%s HTTPS_PROXY=%s".formatted(proxy.url(), dead),
                         "backup list --store s3://backups/empty --s3-path-style --s3-endpoint"
-                                + " http://store.invalid:"
-                                + port)
+                                + " http://%s:%d".formatted(S3Server.PROXIED_HOST, port))
                 .expect(0);
 
         assertThat(proxy.ports()).containsOnly(port);

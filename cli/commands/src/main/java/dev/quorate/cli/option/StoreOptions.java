@@ -87,7 +87,9 @@ public final class StoreOptions {
     @Option(
             names = "--s3-sse",
             paramLabel = "ALGORITHM",
-            description = "Server-side encryption to request for new objects: AES256 or aws:kms.")
+            description =
+                    "Server-side encryption to request for new objects: AES256, aws:kms or"
+                            + " aws:kms:dsse.")
     @Nullable String sse;
 
     @Option(

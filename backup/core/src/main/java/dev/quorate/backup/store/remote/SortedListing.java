@@ -18,9 +18,9 @@ import java.util.stream.Stream;
 
 /// Puts the pages of a listing in key order, with bounded memory.
 ///
-/// Not every server sorts by the full key: SeaweedFS sorts each folder, and S3 directory buckets do
-/// not sort. Entries are therefore held back until the listing ends or the window is full. A key
-/// that arrives too late even for that fails the listing.
+/// Not every server sorts by the full key: SeaweedFS sorts each folder. Entries are therefore held
+/// back until the listing ends or the window is full. A key that arrives too late even for that
+/// fails the listing.
 public final class SortedListing<T> {
     /// About 25 MiB. Anyone who can write to the store decides how long a listing is.
     public static final int WINDOW_KEYS = 100_000;

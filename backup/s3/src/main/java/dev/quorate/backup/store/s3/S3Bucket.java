@@ -3,8 +3,10 @@ package dev.quorate.backup.store.s3;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Waiting;
+import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.backup.store.remote.SortedListing;
 import dev.quorate.manager.spec.value.S3Address;
 
 import org.jspecify.annotations.Nullable;
@@ -14,17 +16,17 @@ import software.amazon.awssdk.core.exception.AbortedException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.CommonPrefix;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
-import software.amazon.awssdk.services.s3.model.EncodingType;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectVersionsRequest;
 import software.amazon.awssdk.services.s3.model.ListObjectVersionsResponse;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
 import software.amazon.awssdk.services.s3.model.S3Exception;
-import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -37,6 +39,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
@@ -63,7 +66,7 @@ final class S3Bucket implements AutoCloseable {
     private final StoreSettings settings;
     private final S3Failures failures;
     private final @Nullable String kmsKeyId;
-    private final @Nullable ServerSideEncryption encryption;
+    private final @Nullable String encryption;
     private final @Nullable String storageClass;
     private final S3Connection connection;
     private final ReentrantLock lock = new ReentrantLock();
@@ -77,10 +80,7 @@ final class S3Bucket implements AutoCloseable {
         this.settings = settings;
         this.failures = connection.failures();
         this.kmsKeyId = address.options().kmsKeyId().orElse(null);
-        this.encryption =
-                kmsKeyId == null
-                        ? address.options().sse().map(ServerSideEncryption::fromValue).orElse(null)
-                        : ServerSideEncryption.AWS_KMS;
+        this.encryption = address.options().sse().orElse(kmsKeyId == null ? null : "aws:kms");
         this.storageClass = address.options().storageClass().orElse(null);
     }
 
@@ -91,16 +91,18 @@ final class S3Bucket implements AutoCloseable {
             String folder, @Nullable String after, @Nullable String continuation, int keysMax)
             throws IOException {
         String startAfter = after == null || continuation != null ? null : prefix + after;
-        return call(
-                S3Operation.LIST,
+        return list(
                 folder,
-                () ->
-                        client.listObjectsV2(request ->
-                                request.bucket(bucket)
-                                        .prefix(prefix + folder)
-                                        .startAfter(startAfter)
-                                        .continuationToken(continuation)
-                                        .maxKeys(keysMax)));
+                ListObjectsV2Request.builder()
+                        .startAfter(startAfter)
+                        .continuationToken(continuation)
+                        .maxKeys(keysMax));
+    }
+
+    private ListObjectsV2Response list(String folder, ListObjectsV2Request.Builder request)
+            throws IOException {
+        request.bucket(bucket).prefix(prefix + folder);
+        return call(S3Operation.LIST, folder, () -> client.listObjectsV2(request.build()));
     }
 
     /// Lists one page of the versions and delete markers whose names have the given prefix.
@@ -110,8 +112,6 @@ final class S3Bucket implements AutoCloseable {
         var request =
                 ListObjectVersionsRequest.builder().bucket(bucket).prefix(prefix + namePrefix);
         request.keyMarker(keyMarker).versionIdMarker(versionMarker);
-        // XML cannot represent every key, and an attacker chooses some.
-        request.encodingType(EncodingType.URL);
         return call(
                 S3Operation.LIST_VERSIONS, "", () -> client.listObjectVersions(request.build()));
     }
@@ -120,25 +120,33 @@ final class S3Bucket implements AutoCloseable {
         return call(S3Operation.LIST, "", new BucketSettings(client, bucket)::protection);
     }
 
-    /// Lists the top-level folders without the objects in them.
+    /// Lists the top-level folders without the objects in them. Invalid names are skipped.
     List<String> folders() throws IOException {
-        return call(
-                S3Operation.LIST,
-                "",
-                () ->
-                        client
-                                .listObjectsV2Paginator(request ->
-                                        request.bucket(bucket).prefix(prefix).delimiter("/"))
-                                .commonPrefixes()
-                                .stream()
-                                .map(folder -> relative(folder.prefix()).replace("/", ""))
-                                .distinct()
-                                .sorted()
-                                .toList());
+        var folders = new TreeSet<String>();
+        String continuation = null;
+        do {
+            ListObjectsV2Response page =
+                    list(
+                            "",
+                            ListObjectsV2Request.builder()
+                                    .delimiter("/")
+                                    .continuationToken(continuation));
+            for (CommonPrefix folder : page.commonPrefixes()) {
+                ObjectKey.ofListed(relative(folder.prefix()).replace("/", ""))
+                        .ifPresent(name -> folders.add(name.text()));
+            }
+            continuation = page.nextContinuationToken();
+        } while (continuation != null && !continuation.isEmpty());
+        return List.copyOf(folders);
     }
 
     /// Removes the prefix from a listed key.
     String relative(String key) {
+        if (!key.startsWith(prefix)) {
+            throw SortedListing.unusable(
+                    "it has a name outside the requested prefix " + prefix,
+                    "use a server that supports the parameters prefix and encoding-type");
+        }
         return key.substring(prefix.length());
     }
 
@@ -373,7 +381,7 @@ final class S3Bucket implements AutoCloseable {
         if (code.equals("NoSuchUpload")) {
             return Optional.of(WriteOutcome.GONE);
         }
-        if (!ifAbsent) {
+        if (!ifAbsent || TransientErrors.includes(e)) {
             return Optional.empty();
         }
         return switch (e.statusCode()) {

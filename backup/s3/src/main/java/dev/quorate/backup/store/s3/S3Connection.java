@@ -208,7 +208,9 @@ final class S3Connection implements AutoCloseable {
     }
 
     private ClientOverrideConfiguration.Builder metered() {
-        return configuration().toBuilder().addExecutionInterceptor(meter);
+        return configuration().toBuilder()
+                .addExecutionInterceptor(meter)
+                .addExecutionInterceptor(new ListingEncoding());
     }
 
     /// Opens an STS client with the proxies and CAs of the store.
@@ -252,12 +254,13 @@ final class S3Connection implements AutoCloseable {
             // retry would save the next request on that connection, so each request gets a new one.
             builder.putHeader("Connection", "close");
         }
-        return builder.defaultProfileName(settings.address().options().profile().orElse(null))
+        return builder.defaultProfileName(settings.profile())
                 .apiCallAttemptTimeout(settings.store().attemptTimeout())
                 .apiCallTimeout(settings.store().callTimeout())
                 .retryStrategy(
                         AwsRetryStrategy.standardRetryStrategy().toBuilder()
                                 .maxAttempts(settings.store().attempts())
+                                .retryOnException(TransientErrors::includes)
                                 // Only successful calls refill the SDK's retry quota. After an
                                 // outage has used it up, an upload that needs a retry, such as
                                 // one that gets a 412, would keep failing.

@@ -17,6 +17,7 @@ public final class S3Environment {
     private static final List<String> OF_THE_MACHINE =
             List.of(
                     "AWS_PROFILE",
+                    "AWS_DEFAULT_PROFILE",
                     "AWS_ROLE_ARN",
                     "AWS_ENDPOINT_URL_STS",
                     "AWS_USE_FIPS_ENDPOINT",

@@ -21,6 +21,7 @@ import software.amazon.awssdk.core.exception.SdkException;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.time.Clock;
@@ -83,7 +84,8 @@ final class S3Failures {
         if (credentials.isEmpty()) {
             return denied(
                     ErrorCode.STORE_LOGIN_FAILED,
-                    "no credentials found for %s (%s)".formatted(server(), roleFailures(e)),
+                    "no credentials found for %s (Instance role: %s)"
+                            .formatted(server(), truncate(String.valueOf(e.getMessage()))),
                     Remedy.check(
                             "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or set AWS_PROFILE"),
                     e);
@@ -93,32 +95,46 @@ final class S3Failures {
                     case AwsServiceException sts ->
                             "STS returned " + statusLine(sts) + messageSuffix(sts);
                     case SdkException _ when e.getCause() instanceof IOException io ->
-                            "cannot reach STS: " + truncate(String.valueOf(io.getMessage()));
+                            "cannot reach %s: %s"
+                                    .formatted(
+                                            credentials.get().equals(S3Credentials.CONTAINER_ROLE)
+                                                    ? "its endpoint"
+                                                    : "STS",
+                                            truncate(String.valueOf(io.getMessage())));
                     // The causes may quote the output of credential_process.
                     default -> truncate(String.valueOf(e.getMessage()));
                 };
-        return ofProxy(e, stsRoutes, "STS for " + credentials.get())
-                .orElseGet(() ->
-                        denied(
-                                ErrorCode.STORE_LOGIN_FAILED,
-                                "cannot get credentials from %s: %s"
-                                        .formatted(credentials.get(), reason),
-                                isUnknownCa(reason)
-                                        ? Remedy.check(
-                                                "add the CA of STS to " + settings.caOrigin())
-                                        : Remedy.check("check " + credentials.get()),
-                                e));
+        Optional<OperatorException> atProxy = ofProxy(e, stsRoutes, "STS for " + credentials.get());
+        if (atProxy.isPresent()) {
+            return atProxy.get();
+        }
+        String problem = "cannot get credentials from %s: %s".formatted(credentials.get(), reason);
+        if (isOutage(e)) {
+            return denied(
+                    ErrorCode.STORE_UNREACHABLE,
+                    problem,
+                    Remedy.check(
+                            "wait and run the command again; if the error persists, check the network and %s"
+                                    .formatted(credentials.get())),
+                    e);
+        }
+        Remedy remedy = Remedy.check("check " + credentials.get());
+        if (e instanceof S3Credentials.UnsupportedProfileException) {
+            remedy = S3Credentials.exportRemedy(settings);
+        } else if (isUnknownCa(reason)) {
+            remedy = Remedy.check("add the CA of STS to " + settings.caOrigin());
+        }
+        return denied(ErrorCode.STORE_LOGIN_FAILED, problem, remedy, e);
     }
 
-    /// Returns why the container's and the instance's role gave no credentials. The SDK lists the
-    /// failure of each source, and the sources before these two are not configured.
-    private static String roleFailures(RuntimeException e) {
-        return truncate(
-                String.valueOf(e.getMessage())
-                        .replaceFirst(
-                                "(?s).*ContainerCredentialsProvider\\(\\): (.*)]",
-                                "container role: $1")
-                        .replace(", InstanceProfileCredentialsProvider(): ", " Instance role: "));
+    /// Returns whether the source of credentials is busy or down, rather than refusing.
+    private static boolean isOutage(RuntimeException e) {
+        return TransientErrors.includes(e)
+                || e instanceof ApiCallTimeoutException
+                || e instanceof ApiCallAttemptTimeoutException
+                || e.getCause() instanceof SocketException
+                || e.getCause() instanceof SocketTimeoutException
+                || e.getCause() instanceof UnknownHostException;
     }
 
     /// Returns whether the JDK has found no CA for a certificate. Its other PKIX errors, such as an
@@ -241,7 +257,7 @@ final class S3Failures {
             return header(e, "x-amz-bucket-region").isPresent() ? wrongRegion(e) : redirected(e);
         }
 
-        if (status == 429 || (status >= 500 && status != 501)) {
+        if (TransientErrors.includes(e)) {
             // A server that has lost one object answers its downloads with 500.
             boolean oneObject =
                     status == 500
@@ -541,7 +557,7 @@ final class S3Failures {
     }
 
     private String keysOrigin() {
-        return credentials.orElse("the container or instance role");
+        return credentials.orElse("the instance role");
     }
 
     static String code(AwsServiceException e) {

@@ -138,7 +138,10 @@ public final class S3Provider implements StoreProvider {
                 .then(
                         Remedy.shell("aws s3api put-bucket-versioning")
                                 .withAll(bucket)
-                                .with("--versioning-configuration", "Status=Enabled"))
+                                .with("--versioning-configuration", "Status=Enabled")
+                                .comment(
+                                        "AWS advises 15 minutes without writes afterward, because"
+                                                + " new objects can be missing at first"))
                 .then(
                         Remedy.shell("aws s3api put-object-lock-configuration")
                                 .withAll(bucket)

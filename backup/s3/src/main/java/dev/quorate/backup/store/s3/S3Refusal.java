@@ -46,6 +46,12 @@ record S3Refusal(
     }
 
     Advice advice() {
+        // They answer every upload with 501, unless they have already denied its session.
+        if (settings.address().bucket().endsWith("--x-s3")
+                || (status == 501 && says("Content Md5"))) {
+            return advise(
+                    "use a general purpose bucket; Quorate does not support S3 directory buckets");
+        }
         if (ACCOUNT_CODES.contains(code)) {
             return advise("ask the provider why the account or the bucket is disabled");
         }

@@ -184,7 +184,15 @@ record S3Settings(
     }
 
     String profile() {
-        return address.options().profile().or(() -> variable("AWS_PROFILE")).orElse("default");
+        return chosenProfile().orElse("default");
+    }
+
+    /// Returns the profile that the address or a variable names, in the order of the AWS CLI 2.
+    Optional<String> chosenProfile() {
+        return address.options()
+                .profile()
+                .or(() -> variable("AWS_PROFILE"))
+                .or(() -> variable("AWS_DEFAULT_PROFILE"));
     }
 
     boolean namesProfile() {

@@ -39,7 +39,8 @@ final class S3Format {
                     .pattern("^[\\w.@+=,:/-]{1,128}$");
 
     private static final ValueType<String> SSE =
-            parsed(S3AddressParser::sse, "use AES256 or aws:kms").pattern("^(AES256|aws:kms)$");
+            parsed(S3AddressParser::sse, "use AES256, aws:kms or aws:kms:dsse")
+                    .pattern("^(AES256|aws:kms|aws:kms:dsse)$");
 
     private static final ValueType<String> KMS_KEY =
             parsed(S3AddressParser::kmsKeyId, "use a key's ID, ARN or alias")

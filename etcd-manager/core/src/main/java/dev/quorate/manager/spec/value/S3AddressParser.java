@@ -21,6 +21,11 @@ public final class S3AddressParser {
     /// word. The SDK puts a bucket that is not a DNS label in the path of a request.
     private static final Pattern BUCKET = Pattern.compile("\\w[\\w.-]{2,254}");
 
+    /// A bucket of one of Ceph's tenants. Digits after the colon are a port, and anything with
+    /// capital letters may be a secret key.
+    private static final Pattern TENANT_BUCKET =
+            Pattern.compile("\\w{0,255}:(?!\\d+$)[a-z0-9][a-z0-9._-]{2,254}");
+
     private static final Pattern IP_LIKE = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
 
     private static final Pattern REGION = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,62}");
@@ -64,7 +69,10 @@ public final class S3AddressParser {
 
     public static String sse(String algorithm) {
         return matching(
-                algorithm, "AES256|aws:kms", "server-side encryption", "use AES256 or aws:kms");
+                algorithm,
+                "AES256|aws:kms|aws:kms:dsse",
+                "server-side encryption",
+                "use AES256, aws:kms or aws:kms:dsse");
     }
 
     /// Rejects the archive classes, whose objects cannot be read without a restore request.
@@ -97,6 +105,10 @@ public final class S3AddressParser {
             throw invalid(
                     "the store address %s has no bucket".formatted(text),
                     StoreAddressParser.EXPECTED);
+        }
+        // The slash that ends the bucket may be part of a password.
+        if (TENANT_BUCKET.matcher(bucket).matches() && !text.contains("@")) {
+            return;
         }
         if (bucket.contains("@") || bucket.contains(":")) {
             throw invalid(

@@ -306,4 +306,23 @@ class StoreAddressTest {
         assertThat(S3Options.parse(NOTHING, Optional.of("GRA"), false, NOTHING).region())
                 .contains("GRA");
     }
+
+    @Test
+    void acceptsTheBucketOfACephTenant() {
+        assertThat(StoreAddress.parse("s3://acme:etcd-backups/prod"))
+                .hasToString("s3://acme:etcd-backups/prod");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "s3://minio:9000/backups",
+                "s3://key:hunter2/x@backups",
+                "s3://KEY:hunter2X"
+            })
+    void portOrPasswordIsNoBucketOfATenant(String address) {
+        assertThatThrownBy(() -> StoreAddress.parse(address))
+                .hasMessageContaining("credentials or a port")
+                .hasMessageNotContaining("hunter2");
+    }
 }
