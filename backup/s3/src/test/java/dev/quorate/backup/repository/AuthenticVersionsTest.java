@@ -3,10 +3,9 @@ package dev.quorate.backup.repository;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import dev.quorate.backup.catalog.RepositoryLayout;
-/// Reads a repository at a time when another writer had begun to replace every object. AWS dates
-/// those versions before that time, although they appeared afterward.
 import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
@@ -27,6 +26,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
 
+/// Reads a repository at a time when another writer had begun to replace every object. AWS dates
+/// those versions before that time, although they appeared afterward.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class AuthenticVersionsTest {
     private static final String FOLDER = "prod/";
@@ -41,6 +42,14 @@ class AuthenticVersionsTest {
         }
         // A repository works without its index.
         objects.remove(genuine.objects.get("index"));
+    }
+
+    private byte[] original(ObjectKey key) {
+        return requireNonNull(objects.get(key));
+    }
+
+    private ObjectKey manifest() {
+        return requireNonNull(genuine.objects.get("manifest"));
     }
 
     private static byte[] read(BackupStore store, ObjectKey key) throws IOException {
@@ -77,8 +86,8 @@ class AuthenticVersionsTest {
                     .allSatisfy(listed -> {
                         assertThat(read(past, listed.key()))
                                 .as("%s", listed.key())
-                                .isEqualTo(objects.get(listed.key()));
-                        assertThat(listed.bytes()).isEqualTo(objects.get(listed.key()).length);
+                                .isEqualTo(original(listed.key()));
+                        assertThat(listed.bytes()).isEqualTo(original(listed.key()).length);
                     });
         }
     }
@@ -112,16 +121,15 @@ class AuthenticVersionsTest {
                         genuine.store,
                         new RepositoryLayout("prod").manifest(other.lineage(), other.id()));
 
-        expectGenuineObjects((key, content) ->
-                key.equals(genuine.objects.get("manifest")) ? misplaced : content);
+        expectGenuineObjects((key, content) -> key.equals(manifest()) ? misplaced : content);
     }
 
     @Test
     void showsTheNewestVersionIfAllFailAndNothingFromBeforeADeletion() throws IOException {
-        ObjectKey key = genuine.objects.get("manifest");
+        ObjectKey key = manifest();
         try (var server = new StrictS3();
                 BackupStore store = server.open(Optional.empty())) {
-            server.put("etcd/" + key, objects.get(key));
+            server.put("etcd/" + key, original(key));
             server.tick();
             store.delete(key);
             for (String garbage : List.of("older", "newer")) {
@@ -140,7 +148,7 @@ class AuthenticVersionsTest {
         var key = new ObjectKey("prod/claim.json");
         byte[] update = SignedJson.write(new Successions.Stored(List.of()), genuine.key);
         try (var server = new StrictS3()) {
-            for (byte[] content : List.of(objects.get(key), update, new byte[1])) {
+            for (byte[] content : List.of(original(key), update, new byte[1])) {
                 server.put("etcd/" + key, content);
                 server.tick();
             }

@@ -1,6 +1,7 @@
 package dev.quorate.backup.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -118,7 +119,7 @@ public final class StrictS3 implements AutoCloseable {
     /// Begins an upload as another writer, and returns the action that completes it.
     public synchronized Runnable beginUpload(String key, byte[] content) {
         String id = begin(key);
-        uploads.get(id).parts().put(1, content);
+        requireNonNull(uploads.get(id)).parts().put(1, content);
         return () -> complete(id);
     }
 
@@ -144,7 +145,7 @@ public final class StrictS3 implements AutoCloseable {
     }
 
     private synchronized Response complete(String id) {
-        Upload upload = uploads.get(id);
+        Upload upload = requireNonNull(uploads.get(id));
         List<Integer> sizes = upload.parts().values().stream().map(part -> part.length).toList();
         if (quirks.contains(Quirk.EQUAL_PARTS)
                 && Set.copyOf(sizes.subList(0, sizes.size() - 1)).size() > 1) {
@@ -210,7 +211,7 @@ public final class StrictS3 implements AutoCloseable {
     }
 
     private Response ofUpload(String method, Map<String, String> query, byte[] body) {
-        String id = query.get("uploadId");
+        String id = requireNonNull(query.get("uploadId"));
         if (!uploads.containsKey(id)) {
             return Response.error(404, "NoSuchUpload", "The upload does not exist.");
         }
@@ -218,7 +219,9 @@ public final class StrictS3 implements AutoCloseable {
             return complete(id);
         }
         if (method.equals("PUT")) {
-            uploads.get(id).parts().put(Integer.valueOf(query.get("partNumber")), body);
+            requireNonNull(uploads.get(id))
+                    .parts()
+                    .put(Integer.valueOf(query.get("partNumber")), body);
         } else {
             uploads.remove(id);
         }
@@ -233,7 +236,7 @@ public final class StrictS3 implements AutoCloseable {
     }
 
     private static Response download(HttpExchange exchange, Version version) {
-        byte[] content = version.content();
+        byte[] content = requireNonNull(version.content());
         exchange.getResponseHeaders().set("ETag", "\"%d\"".formatted(version.id()));
         exchange.getResponseHeaders().set("Last-Modified", HTTP_DATE.format(version.time()));
         String range = exchange.getRequestHeaders().getFirst("Range");
@@ -292,7 +295,7 @@ public final class StrictS3 implements AutoCloseable {
     private String listVersions(String prefix, boolean encoded) {
         var xml = new StringBuilder();
         for (String key : keysBelow(prefix)) {
-            for (Version version : objects.get(key)) {
+            for (Version version : requireNonNull(objects.get(key))) {
                 String entry = entry(key, version, encoded) + tag("VersionId", version.id());
                 xml.append(tag(version.content() == null ? "DeleteMarker" : "Version", entry));
             }

@@ -12,13 +12,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import software.amazon.awssdk.auth.credentials.ContainerCredentialsProvider;
-/// Checks that chosen credentials are used or refused. In the tables, a semicolon ends a line of
-// the
-/// profiles, and the variables lack `AWS_`.
 import software.amazon.awssdk.profiles.ProfileFile;
 
 import java.util.HashMap;
 
+/// Checks that chosen credentials are used or refused. In the tables, a semicolon ends a line of
+/// the profiles, and the variables lack `AWS_`.
 class S3CredentialsTest {
     private static final String KEYS = "aws_access_key_id=%s;aws_secret_access_key=secret;";
 

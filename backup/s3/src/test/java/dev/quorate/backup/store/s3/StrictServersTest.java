@@ -20,7 +20,6 @@ import dev.quorate.backup.store.StrictS3;
 import dev.quorate.backup.store.StrictS3.Quirk;
 import dev.quorate.backup.store.TestStoreSettings;
 import dev.quorate.manager.spec.value.S3Options;
-/// Tests the store against the rules of AWS and R2 that the real test servers do not have.
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -35,6 +34,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 
+/// Tests the store against the rules of AWS and R2 that the real test servers do not have.
 class StrictServersTest {
     private static final ObjectKey KEY = new ObjectKey("prod/a=b");
     private static final StoreSettings SETTINGS =

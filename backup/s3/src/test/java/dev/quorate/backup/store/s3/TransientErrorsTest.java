@@ -26,7 +26,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
-/// Checks that a server's request to retry is followed, and never taken for a refusal.
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.services.sts.model.StsException;
 
@@ -36,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 
+/// Checks that a server's request to retry is followed, and never taken for a refusal.
 class TransientErrorsTest {
     private static final ObjectKey KEY = new ObjectKey("a");
 
