@@ -73,6 +73,7 @@ class StoredFormatsTest {
                     "backup.status.SecondaryStatus",
                     "backup.status.SecondaryStatus$Drills",
                     "backup.status.CleanupRefusal",
+                    "app.status.RejectedNotifications",
                     "backup.status.StoreInventory",
                     "backup.status.StoreInventory$Pruned",
                     "manager.plan.model.RemediationState$Suspensions",

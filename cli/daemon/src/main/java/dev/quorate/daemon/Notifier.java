@@ -1,11 +1,14 @@
 package dev.quorate.daemon;
 
 import dev.quorate.Backoff;
+import dev.quorate.OperatorException;
 import dev.quorate.app.activity.PerformanceRecorder;
 import dev.quorate.app.notify.ClusterCheck;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.notify.MassDeletionAlerts;
 import dev.quorate.app.notify.Outbox;
+import dev.quorate.app.notify.RejectedException;
+import dev.quorate.app.status.RejectedNotifications;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Incident;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -14,6 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -21,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -36,6 +41,10 @@ final class Notifier implements AutoCloseable {
     private final InstantSource clock;
     private final List<Outbox> outboxes;
     private final List<Thread> senders;
+
+    /// The last rejection of each channel that has not accepted everything since.
+    private final Map<Outbox, String> rejections = new ConcurrentHashMap<>();
+
     private volatile boolean closed;
 
     Notifier(DaemonConfig config, Path stateDirectory, InstantSource clock) {
@@ -65,6 +74,12 @@ final class Notifier implements AutoCloseable {
             Supplier<Optional<Incident.Context>> present) {
         var check = ClusterCheck.of(state, found, incidents, present, config, clock.instant());
         outboxes.forEach(outbox -> outbox.update(check));
+        try {
+            RejectedNotifications.record(state, rejections.values().stream().sorted().toList());
+        } catch (IOException | UncheckedIOException | OperatorException failed) {
+            // The outage of the state has its own condition.
+            LOG.atDebug().setCause(failed).log("cannot record the rejected notifications");
+        }
     }
 
     /// Returns the task that queues an alert for each mass deletion in a cluster.
@@ -102,6 +117,7 @@ final class Notifier implements AutoCloseable {
             while (!closed) {
                 try {
                     outbox.deliver(clock);
+                    rejections.remove(outbox);
 
                     if (failing) {
                         LOG.info("notifications to {} work again", channel.name());
@@ -109,6 +125,9 @@ final class Notifier implements AutoCloseable {
                     failing = false;
                     retry.reset();
                 } catch (IOException | RuntimeException failed) {
+                    if (failed instanceof RejectedException) {
+                        rejections.put(outbox, channel.name() + ": " + failed.getMessage());
+                    }
                     if (!failing && !closed) {
                         LOG.warn(
                                 "cannot notify {}, retrying: {}",

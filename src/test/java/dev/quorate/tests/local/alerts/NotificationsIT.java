@@ -286,6 +286,9 @@ class NotificationsIT {
         Files.writeString(spec, valid);
         await().atMost(DEADLINE.plusMinutes(1))
                 .until(() -> receiver.alerts("/hook", "QuorateNotMonitored").size() == 2);
+        assertThat(quorate.run("cluster", "status", "-c", "prod", "-o", "json").out())
+                .contains("NotificationRejected", "command /bin/false: exit code 1");
+        assertThat(receiver.alerts("/hook", "QuorateNotificationRejected")).isEmpty();
     }
 
     @Test

@@ -353,6 +353,7 @@ public record FactReader(
                 state.reconcileStatus(),
                 operation,
                 state.suspensions(),
+                RejectedNotifications.read(state),
                 EndpointsHook.failure(spec, state),
                 EndpointsHook.Baseline.file(state).readIfValid(),
                 stateProblem,

@@ -128,6 +128,7 @@ public record ClusterFacts(
             Optional<ReconcileStatus> decision,
             Optional<Holder> operation,
             Suspensions suspensions,
+            List<String> rejectedNotifications,
             Optional<EndpointsHook.Failed> hookFailure,
             Optional<EndpointsHook.Baseline> endpointsBefore,
             Optional<Problem> stateProblem,

@@ -115,6 +115,7 @@ public record Condition(
         OBJECTS_UNREADABLE("ObjectsUnreadable", Type.PROTECTION, Severity.WARNING),
         CLOCK_SKEW("ClockSkew", Type.AUTOMATION, Severity.WARNING),
         JOB_FAILING("JobFailing", Type.AUTOMATION, Severity.WARNING),
+        NOTIFICATION_REJECTED("NotificationRejected", Type.AUTOMATION, Severity.WARNING),
         ARCHIVE_FAILING("ArchiveFailing", Type.PROTECTION, Severity.WARNING),
         DRILL_FAILED("DrillFailed", Type.PROTECTION, Severity.WARNING),
         SECONDARY_FAILING("SecondaryFailing", Type.PROTECTION, Severity.WARNING),
@@ -217,9 +218,12 @@ public record Condition(
         return reason == Reason.MANAGER_REPLACED || reason == Reason.STATE_OUTDATED;
     }
 
-    /// Returns false for a note that describes no event, and can apply for years.
+    /// Returns false for a note that describes no event, and can apply for years. A rejected
+    /// notification would only add another one to the same queue.
     public boolean causesNotification() {
-        return reason != Reason.VERSION_UNSUPPORTED && reason != Reason.VERSION_DEFECT;
+        return reason != Reason.VERSION_UNSUPPORTED
+                && reason != Reason.VERSION_DEFECT
+                && reason != Reason.NOTIFICATION_REJECTED;
     }
 
     public boolean needsAttention() {

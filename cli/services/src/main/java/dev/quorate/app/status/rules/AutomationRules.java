@@ -30,6 +30,7 @@ public final class AutomationRules {
                     Rule.single(AutomationRules::onlyRestores),
                     Rule.single(AutomationRules::state),
                     AutomationRules::failingJobs,
+                    Rule.single(AutomationRules::notificationRejected),
                     Rule.single(AutomationRules::paused),
                     AutomationRules::maintenance);
 
@@ -50,6 +51,21 @@ public final class AutomationRules {
                                                         + " outdated"
                                                 : backups))
                 .withRemedy(conflict.remedy());
+    }
+
+    static Optional<Condition> notificationRejected(ClusterFacts facts) {
+        List<String> problems = facts.manager().rejectedNotifications();
+        if (problems.isEmpty() || facts.manager().daemonState() != DaemonState.RUNNING) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Condition.of(
+                                Reason.NOTIFICATION_REJECTED,
+                                "notifications are rejected by " + String.join("; ", problems))
+                        .withRemedy(
+                                Subcommand.DAEMON_NOTIFY_TEST
+                                        .run()
+                                        .comment("after you have corrected the receiver")));
     }
 
     static Optional<Condition> starved(ClusterFacts facts) {
