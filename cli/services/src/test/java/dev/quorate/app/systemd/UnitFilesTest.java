@@ -54,8 +54,10 @@ class UnitFilesTest {
                                         List.of("https_proxy=old"), Map.of("HTTPS_PROXY", "new"))
                                 .lines())
                 .containsExactly("HTTPS_PROXY=\"new\"");
-        assertThat(UnitFiles.credentials(existing, Map.of("AWS_PROFILE", "p")).lines())
+        assertThat(UnitFiles.credentials(existing, Map.of("AWS_CA_BUNDLE", "/ca")).lines())
                 .containsAll(existing);
+        assertThatThrownBy(() -> UnitFiles.credentials(existing, Map.of("AWS_PROFILE", "p")))
+                .hasMessageContaining("saved access key would take precedence over AWS_PROFILE");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.quorate.backup.store.s3;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreProvider;
@@ -92,7 +93,24 @@ public final class S3Provider implements StoreProvider {
 
     @Override
     public Set<String> replacedVariables(Map<String, String> saved, Map<String, String> added) {
-        return added.containsKey("AWS_ACCESS_KEY_ID") ? Set.of(SESSION_TOKEN) : Set.of();
+        if (added.containsKey("AWS_ACCESS_KEY_ID")) {
+            return Set.of(SESSION_TOKEN);
+        }
+        // The saved key may be the only copy, so it is not removed.
+        for (String choice : List.of("AWS_PROFILE", "AWS_DEFAULT_PROFILE", "AWS_ROLE_ARN")) {
+            boolean changed =
+                    added.containsKey(choice) && !added.get(choice).equals(saved.get(choice));
+            if (changed && saved.containsKey("AWS_ACCESS_KEY_ID")) {
+                throw ErrorCode.CONFIG_INVALID.error(
+                        "the daemon's saved access key would take precedence over " + choice,
+                        "Nothing was changed.",
+                        Remedy.check(
+                                        "unset %s, or remove AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY from /etc/quorate/store.env"
+                                                .formatted(choice))
+                                .then(Remedy.RETRY));
+            }
+        }
+        return Set.of();
     }
 
     @Override
