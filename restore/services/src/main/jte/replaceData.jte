@@ -20,7 +20,7 @@ On each of the other servers, one at a time, quarantine the old data and join. `
 @template.rancherJoin(owner)
 @elseif(owner.installation() == KUBEADM)
 @if(owner.imageLacksTool())
-kubeadm's etcd image has no `etcdutl` before 3.6.5. Download the release archive of the cluster's minor version from https://github.com/etcd-io/etcd/releases, and unpack the program on every control plane node. `ARCHIVE` is that file:
+kubeadm's image of this etcd version has no `etcdutl`. Download the release archive of the cluster's minor version from https://github.com/etcd-io/etcd/releases, and unpack the program on every control plane node. `ARCHIVE` is that file:
 
 ```sh
 tar -xzOf ARCHIVE --wildcards '*/etcdutl' >${owner.copiedTool()}
