@@ -24,6 +24,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -118,8 +119,16 @@ final class AuthenticVersions implements BackupStore {
         return choose(past.find(key).orElseThrow()).view();
     }
 
-    private VersionCheck checkOf(ObjectKey key) {
-        return new VersionCheck(key, signers);
+    /// After a rotation, an untrusted key has signed the current settings and the escrow. The
+    /// reader must see those and refuse them, instead of taking outdated ones for current.
+    private VersionCheck checkOf(ObjectKey key) throws IOException {
+        var check = new VersionCheck(key, signers);
+        if (signers.isEmpty() || !check.mayBeUpdated()) {
+            return check;
+        }
+        var accepted = new HashSet<>(signers);
+        accepted.addAll(new Successions(past, check.layout()).claimants(signers));
+        return new VersionCheck(key, accepted);
     }
 
     private Version choose(StoredObject newest) throws IOException {

@@ -292,6 +292,7 @@ public final class Escrow {
     ///
     /// @param trusted the fingerprints of the keys that may have signed it
     public Opened open(AgeIdentities identities, List<String> trusted) throws IOException {
+        AuthenticVersions.expect(store, trusted);
         var bytes = read();
         EscrowArchive.Signed signed;
         try (var in = identities.decrypt(new ByteArrayInputStream(bytes))) {

@@ -111,6 +111,17 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
         return endorsements().addTo(successors(key::equals).stream().reduce(key, VerifyingKey::or));
     }
 
+    /// Returns the fingerprints of the keys that claim to have replaced one of these.
+    List<String> claimants(Set<String> fingerprints) throws IOException {
+        return successors(next ->
+                        next.predecessors().stream()
+                                .map(VerifyingKey::fingerprint)
+                                .anyMatch(fingerprints::contains))
+                .stream()
+                .map(VerifyingKey::fingerprint)
+                .toList();
+    }
+
     /// Returns each wanted signer once, with the predecessors of all its records.
     private List<VerifyingKey> successors(Predicate<VerifyingKey> wanted) throws IOException {
         var successors = new HashMap<VerifyingKey, VerifyingKey>();

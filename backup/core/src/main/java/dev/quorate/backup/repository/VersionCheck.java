@@ -31,7 +31,7 @@ import java.util.Set;
 ///
 /// @param signers the fingerprints of the expected keys; empty for any valid signature
 record VersionCheck(ObjectKey key, Set<String> signers) {
-    private RepositoryLayout layout() {
+    RepositoryLayout layout() {
         return new RepositoryLayout(key.text().split("/", 2)[0]);
     }
 

@@ -11,6 +11,7 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StrictS3;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.certs.VerifyingKey;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -139,6 +140,45 @@ class AuthenticVersionsTest {
 
             try (BackupStore past = server.open(Optional.of(server.tick()))) {
                 assertThat(read(past, key)).asString(UTF_8).isEqualTo("newer");
+            }
+        }
+    }
+
+    @Test
+    void opensTheEscrowBehindOneOfAnotherSigner(@TempDir Path root) throws IOException {
+        byte[] forged = SignedJson.write(new Successions.Stored(List.of()), SigningKey.create());
+        try (var server = new StrictS3();
+                BackupStore past =
+                        server.open(Optional.of(replaceDuring(server, (_, _) -> forged)))) {
+            List<String> trusted = List.of(genuine.key.verifyingKey().fingerprint());
+
+            var opened =
+                    BackupRepository.open(past, "prod")
+                            .escrow()
+                            .open(AgeTestKeys.right(root), trusted);
+
+            assertThat(opened.signed().signer()).isEqualTo(genuine.key.verifyingKey());
+        }
+    }
+
+    @Test
+    void showsTheUpdateOfASuccessorInsteadOfOutdatedSettings() throws IOException {
+        var key = new ObjectKey("prod/claim.json");
+        VerifyingKey old = genuine.key.verifyingKey();
+        byte[] bySuccessor =
+                SignedJson.write(
+                        new Successions.Stored(List.of(old.toBase64())), SigningKey.create());
+        try (var server = new StrictS3()) {
+            server.put("etcd/" + key, original(key));
+            server.tick();
+            server.put("etcd/" + key, bySuccessor);
+            server.put("etcd/" + new RepositoryLayout("prod").succession(old), bySuccessor);
+            server.tick();
+
+            try (BackupStore past = server.open(Optional.of(server.tick()))) {
+                var _ = BackupRepository.open(past, "prod").trusting(old);
+
+                assertThat(read(past, key)).isEqualTo(bySuccessor);
             }
         }
     }
