@@ -125,8 +125,8 @@ final class Notifier implements AutoCloseable {
                     failing = false;
                     retry.reset();
                 } catch (IOException | RuntimeException failed) {
-                    if (failed instanceof RejectedException) {
-                        rejections.put(outbox, channel.name() + ": " + failed.getMessage());
+                    if (failed instanceof RejectedException rejection) {
+                        rejections.put(outbox, channel.name() + ": " + rejection.summary());
                     }
                     if (!failing && !closed) {
                         LOG.warn(

@@ -287,7 +287,7 @@ class NotificationsIT {
         await().atMost(DEADLINE.plusMinutes(1))
                 .until(() -> receiver.alerts("/hook", "QuorateNotMonitored").size() == 2);
         assertThat(quorate.run("cluster", "status", "-c", "prod", "-o", "json").out())
-                .contains("NotificationRejected", "command /bin/false: exit code 1");
+                .contains("NotificationRejected", "command /bin/false: exit code 1\"");
         assertThat(receiver.alerts("/hook", "QuorateNotificationRejected")).isEmpty();
     }
 

@@ -177,8 +177,7 @@ public sealed interface Channel {
                             .run(TIMEOUT, json(Alert.webhookBody(alerts)));
             if (!result.succeeded()) {
                 throw new RejectedException(
-                        "exit code %d: %s"
-                                .formatted(result.exitCode(), Text.printable(result.lastLine())));
+                        "exit code " + result.exitCode(), Text.printable(result.lastLine()));
             }
         }
     }

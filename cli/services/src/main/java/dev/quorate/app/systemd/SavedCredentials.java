@@ -16,6 +16,7 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
@@ -58,6 +59,8 @@ public final class SavedCredentials implements StoreOpener {
         }
         try {
             return UnitFiles.variables(Files.readAllLines(UnitFiles.CREDENTIALS));
+        } catch (NoSuchFileException _) {
+            return Map.of();
         } catch (IOException _) {
             return machine.environment();
         }
