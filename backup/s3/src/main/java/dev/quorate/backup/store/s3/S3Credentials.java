@@ -88,8 +88,12 @@ record S3Credentials(S3Settings settings, S3Connection connection) {
         if (hasVariable(settings, KEY_VARIABLES) || hasKeysInProperties()) {
             return Source.KEYS;
         }
-        if (hasVariable(settings, "AWS_ROLE_ARN|" + TOKEN_FILE)
-                && settings.property(settings.profile(), "role_arn").isEmpty()) {
+        // The AWS CLI ignores a role without a token, which pipelines often export beside a
+        // profile.
+        boolean webIdentity =
+                hasVariable(settings, TOKEN_FILE)
+                        || (hasVariable(settings, "AWS_ROLE_ARN") && !hasProfile(settings));
+        if (webIdentity && settings.property(settings.profile(), "role_arn").isEmpty()) {
             return Source.WEB_IDENTITY;
         }
         if (hasProfile(settings)) {

@@ -75,7 +75,11 @@ class S3CredentialsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"DEFAULT_PROFILE=one, ONE", "DEFAULT_PROFILE=one PROFILE=two, TWO"})
+    @CsvSource({
+        "DEFAULT_PROFILE=one, ONE",
+        "DEFAULT_PROFILE=one PROFILE=two, TWO",
+        "PROFILE=one ROLE_ARN=arn, ONE"
+    })
     void selectsTheProfileAsTheAwsCliDoes(String variables, String key) {
         String profiles =
                 "[profile one];" + KEYS.formatted("ONE") + "[profile two];" + KEYS.formatted("TWO");
