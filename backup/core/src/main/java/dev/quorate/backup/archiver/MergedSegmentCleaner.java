@@ -41,6 +41,9 @@ public final class MergedSegmentCleaner {
     /// The merged segments whose parts the last pass could not delete. A retry needs no listing.
     private final Map<Entry, List<Entry>> due = new LinkedHashMap<>();
 
+    /// The segment that this pass has verified last. A retry does not download it again.
+    private Optional<Entry> verified = Optional.empty();
+
     /// The number of uploads before the last pass that succeeded.
     private long uploadsSeen = -1;
 
@@ -73,6 +76,7 @@ public final class MergedSegmentCleaner {
     public void cleanUp(ChangeLog log) throws IOException, InterruptedException {
         var replaced = log.catalog().replaced();
         due.clear();
+        verified = Optional.empty();
         replaced.forEach((merged, parts) -> {
             if (before.containsAll(parts)) {
                 due.put(merged, parts);
@@ -96,7 +100,8 @@ public final class MergedSegmentCleaner {
             return;
         }
         for (Entry merged : List.copyOf(due.keySet())) {
-            if (intact(log, merged)) {
+            if (verified.equals(Optional.of(merged)) || intact(log, merged)) {
+                verified = Optional.of(merged);
                 for (Entry part : due.getOrDefault(merged, List.of())) {
                     gate.passExclusive();
                     delete(log, part);
