@@ -255,6 +255,14 @@ record S3Credentials(S3Settings settings, S3Connection connection) {
     private AwsCredentialsProvider keysOrProcess(Profile profile) {
         List<String> logins = loginSettings(profile);
         if (logins.contains("aws_access_key_id") || logins.contains("credential_process")) {
+            // The SDK would prefer these logins to the keys.
+            List<String> preferred =
+                    logins.stream().filter(name -> name.matches("(sso|login)_.*")).toList();
+            if (!preferred.isEmpty()) {
+                throw new UnsupportedProfileException(
+                        "Quorate cannot log in with %s, which the profile \"%s\" has beside other credentials"
+                                .formatted(String.join(", ", preferred), profile.name()));
+            }
             return ProfileCredentialsProvider.builder()
                     .profileFile(settings.profiles())
                     .profileName(profile.name())

@@ -49,6 +49,7 @@ class S3CredentialsTest {
             textBlock =
                     """
                     ''                              | [default];login_session=arn    | cannot log in with login_session
+                    ''                              | [default];login_session=arn;aws_access_key_id=a | cannot log in with login_session
                     ''                              | [default];sso_session=corp     | cannot log in with sso_session
                     ''                              | [default];next_years_login=x   | cannot log in with next_years_login
                     ''                              | [default];source_profile=base  | cannot log in with source_profile
