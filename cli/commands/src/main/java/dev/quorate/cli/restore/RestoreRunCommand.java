@@ -191,9 +191,9 @@ public final class RestoreRunCommand extends TargetCommand {
                                 Remedy.shell(
                                         "%s snapshot restore %s --data-dir DIR"
                                                 .formatted(
-                                                        version.restoresWithEtcdutl()
-                                                                ? "etcdutl"
-                                                                : "ETCDCTL_API=3 etcdctl",
+                                                        version.etcdctlRestores()
+                                                                ? "ETCDCTL_API=3 etcdctl"
+                                                                : "etcdutl",
                                                         ShellText.quoted(file)))));
         RestoreView.warnOfAssumedLeases(
                 result.contents().assumedLeases(), result.cluster(), terminal);

@@ -207,16 +207,14 @@ public record OwnerProcedure(AdoptedAccess spec, List<KnownMembers.Member> membe
                 .toList();
     }
 
-    /// Returns the program that restores the snapshot file. kubeadm's images of 3.5 have only
+    /// Returns the program that restores the snapshot file. Many installations of 3.5 have only
     /// `etcdctl`.
     String tool() {
         List<EtcdVersion> versions = versions();
         boolean old = versions.stream().anyMatch(version -> !version.restoresWithEtcdutl());
-        boolean onlyInImage =
-                installation() == InstallationKind.KUBEADM
-                        && !versions.isEmpty()
-                        && versions.stream().allMatch(EtcdVersion::etcdctlRestores);
-        return old || onlyInImage ? "etcdctl" : "etcdutl";
+        boolean sufficient =
+                !versions.isEmpty() && versions.stream().allMatch(EtcdVersion::etcdctlRestores);
+        return old || sufficient ? "etcdctl" : "etcdutl";
     }
 
     /// Returns whether the image of some kubeadm member is known to lack [#tool()].
