@@ -214,6 +214,24 @@ class StatusScenariosTest {
     }
 
     @Test
+    void recoveryWindowIsUncertainWhileBackupsAreMissing() throws IOException {
+        Story.play(story -> {
+            story.run("backup now").expect(0);
+            story.deployment.manager.startDaemon();
+            story.deployment.pass(15);
+
+            try (var files = Files.walk(story.deployment.store().resolve("prod/snapshots"))) {
+                var manifests = files.filter(file -> file.endsWith("manifest.json"));
+                Directories.delete(manifests.sorted().toList().getLast().resolveSibling(""));
+            }
+            story.deployment.pass(15);
+
+            assertThat(story.run("cluster status").expect(4).out())
+                    .contains("uncertain, because backups are missing: ");
+        });
+    }
+
+    @Test
     void daemonFindsDeletedBackups() throws IOException {
         Story.play(story -> {
             story.deployment.manager.startDaemon();
@@ -223,6 +241,8 @@ class StatusScenariosTest {
             story.deployment.pass(15);
 
             story.expect("critical", "BackupsMissing");
+            assertThat(story.run("cluster status").out())
+                    .doesNotContainPattern("Recovery +any point");
 
             story.run("cluster pause --reason audit").expect(0);
             story.deployment.wipe(2, false);

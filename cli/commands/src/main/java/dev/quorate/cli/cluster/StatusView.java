@@ -154,6 +154,8 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                     hasCopy
                             ? "see the secondary store; if the primary returns: "
                             : "only if the backup store returns: ";
+        } else if (status.has(Reason.BACKUPS_MISSING) && recovery.window().latest().isPresent()) {
+            proviso = "uncertain, because backups are missing: ";
         }
         screen.add(Rank.CONTEXT, "Recovery", proviso + recovery(recovery));
         boolean restoresInPlace =
