@@ -7,7 +7,8 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 import java.io.IOException;
 import java.util.List;
 
-/// Why channels reject the daemon's notifications. The record exists only while some do.
+/// Stores the errors of the channels that reject the daemon's notifications, until they accept
+/// them.
 ///
 /// @param problems one line for each such channel
 public record RejectedNotifications(int format, List<String> problems) {
