@@ -7,6 +7,7 @@ import dev.quorate.app.automation.StoreProbeResult;
 import dev.quorate.app.status.model.MemberFigures;
 import dev.quorate.app.status.model.Performance;
 import dev.quorate.app.status.model.PerformanceReport;
+import dev.quorate.backup.store.StoreRequests;
 import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -108,6 +109,7 @@ class MetricsPageTest {
                         backup.archive(),
                         backup.retention(),
                         backup.verification());
+        StoreRequests.count(copied.secondary().orElseThrow(), StoreRequests.Kind.LIST);
         collector.observed(
                 known.spec().withBackup(copied), known.healthyView(), Duration.ofMillis(20));
         collector.decided(ClusterFixture.decision("refused", "PAUSED"));
