@@ -185,6 +185,10 @@ public final class WebServer implements AutoCloseable {
     }
 
     private void handle(HttpServerRequest received) {
+        if (hasBody(received)) {
+            refuseBody(received);
+            return;
+        }
         var restricted = new BudgetedRequest(routes.restricted(), routes.budget(), unsentBytes);
         connections
                 .answer(
@@ -192,6 +196,31 @@ public final class WebServer implements AutoCloseable {
                         compute(received, restricted),
                         response -> send(response, received.response()))
                 .onComplete(_ -> restricted.close());
+    }
+
+    private static boolean hasBody(HttpServerRequest received) {
+        String length = received.getHeader("Content-Length");
+        return received.headers().contains("Transfer-Encoding")
+                || (length != null && !length.matches("0+"));
+    }
+
+    /// No path takes a body. Vert.x would read all of it in order to keep the connection open.
+    private static void refuseBody(HttpServerRequest received) {
+        received.pause();
+        Response refusal =
+                isRead(received.method())
+                        ? Response.text(413, "a request must have no body")
+                        : notAllowed();
+        send(refusal.withHeader("Connection", "close"), received.response())
+                .onComplete(_ -> received.connection().close());
+    }
+
+    private static boolean isRead(HttpMethod method) {
+        return method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD);
+    }
+
+    private static Response notAllowed() {
+        return Response.text(405, "method not allowed").withHeader("Allow", "GET, HEAD");
     }
 
     private Future<Response> compute(HttpServerRequest received, Handler restricted) {
@@ -237,8 +266,8 @@ public final class WebServer implements AutoCloseable {
     private Response respond(
             HttpMethod method, Request request, Transport transport, Handler restricted) {
         boolean head = method.equals(HttpMethod.HEAD);
-        if (!head && !method.equals(HttpMethod.GET)) {
-            return Response.text(405, "method not allowed").withHeader("Allow", "GET, HEAD");
+        if (!isRead(method)) {
+            return notAllowed();
         }
         try {
             var open = routes.open().get(request.path());

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
@@ -94,6 +95,27 @@ class WebServerTest {
 
         assertThat(reply.status()).isEqualTo(401);
         assertThat(reply.text()).contains("next:  quorate ui").doesNotContain("private");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "GET, Content-Length: 268435456, 413",
+        "GET, Transfer-Encoding: chunked, 413",
+        "POST, Content-Length: 268435456, 405"
+    })
+    void closesTheConnectionInsteadOfReadingABody(String method, String header, int status)
+            throws IOException {
+        try (var socket = new Socket(LOOPBACK, server.address().getPort())) {
+            socket.setSoTimeout(90_000);
+            String request =
+                    String.join("\r\n", method + " /metrics HTTP/1.1", LOCAL, header, "", "");
+            socket.getOutputStream().write(request.getBytes(UTF_8));
+
+            var reply = new Reply(new String(socket.getInputStream().readAllBytes(), UTF_8));
+
+            assertThat(reply.status()).isEqualTo(status);
+            assertThat(reply.header("Connection")).isEqualTo("close");
+        }
     }
 
     @Test
