@@ -47,6 +47,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /// Runs a restore drill with the steps of a real restore, which are those of [SnapshotRebuilder]
@@ -102,6 +103,8 @@ public final class DrillRunner {
     public DrillRecord run(Listeners listeners) throws IOException, InterruptedException {
         var manifest = plan.point().chain().base().manifest();
         source.backups().reader().requireDecryptable(manifest);
+        // An invalid setting for the ports must not cost a restore, or count against the backup.
+        var _ = settings.ports().choose(settings.members(), Set.of());
         try (var workspace = DrillWorkspace.acquire(managerState, manifest.cluster())) {
             var drill =
                     new Attempt(workspace.managerState(settings.binaries()), manifest, listeners);
@@ -109,6 +112,7 @@ public final class DrillRunner {
                 drill.run();
             } catch (OperatorException failed) {
                 if (failed.failure() == Failure.INTERRUPTED
+                        || failed.code() == ErrorCode.CONFIG_INVALID
                         || failed.code() == ErrorCode.SCRATCH_SPACE
                         || (!drill.rebuilt && failed.failure() != Failure.MISMATCH)) {
                     throw failed;

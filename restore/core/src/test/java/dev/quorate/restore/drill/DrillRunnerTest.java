@@ -15,6 +15,8 @@ import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
+import dev.quorate.manager.spec.local.FreePorts;
+import dev.quorate.manager.spec.local.PortChooser;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.restore.RestorePlan;
@@ -50,6 +52,7 @@ class DrillRunnerTest {
 
     @TempDir private Path root;
     private TestRepository shelf;
+    private PortChooser ports = (_, _) -> List.of();
     private final List<OperatorException> damage = new ArrayList<>();
 
     @BeforeEach
@@ -90,7 +93,7 @@ class DrillRunnerTest {
                         MEMBERS,
                         new EtcdBinaries(
                                 EtcdVersion.DEFAULT, root, ReleaseOrigin.CONFIGURED, "", digests),
-                        (_, _) -> List.of(),
+                        ports,
                         "ann",
                         "test",
                         Duration.ofMinutes(1),
@@ -119,6 +122,17 @@ class DrillRunnerTest {
                                 .containsEntry(
                                         "requiredBytes",
                                         fetched + rebuilt + MEMBERS * (rebuilt + 128_000_000L)));
+    }
+
+    @Test
+    void refusesAnInvalidFirstPortBeforeItReadsTheBackup() throws IOException {
+        ports = FreePorts.from("65000");
+        var plan = plan(shelf.base(50));
+
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(() -> runDrill(plan))
+                .withMessageContaining("QUORATE_FIRST_PORT is '65000'");
+        assertThat(damage).isEmpty();
     }
 
     /// The fixture stores a manifest without its data.
