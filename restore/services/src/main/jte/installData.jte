@@ -1,6 +1,6 @@
 @param OwnerProcedure owner
 @for(var member : owner.started())
-On the node of member ${member.name()}. Change `DATA` if its `--data-dir` differs:
+On the node of member ${Runbook.literal(member.name())}. Change `DATA` if its `--data-dir` differs:
 
 ```sh
 ${owner.setData(member.name())}
