@@ -1,6 +1,7 @@
 package dev.quorate.certs;
 
 import dev.quorate.Remedy;
+import dev.quorate.io.UserText;
 
 import org.bouncycastle.jce.provider.BouncyCastleProvider;
 
@@ -197,7 +198,7 @@ final class PemFile {
                     Remedy.check("remove everything except the PEM blocks"));
         }
         try {
-            return Files.readAllBytes(file);
+            return UserText.bytes(file);
         } catch (AccessDeniedException e) {
             throw FileProblem.UNREADABLE.at(
                     file,

@@ -7,6 +7,7 @@ import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.StoreSettings.SavedVariables;
 import dev.quorate.backup.store.s3.S3Settings.Setting;
 import dev.quorate.certs.Tls;
+import dev.quorate.io.UserText;
 import dev.quorate.manager.spec.value.S3Address;
 import dev.quorate.net.Urls;
 
@@ -36,6 +37,7 @@ import software.amazon.awssdk.services.sts.StsClient;
 import software.amazon.awssdk.utils.Lazy;
 import software.amazon.awssdk.utils.SdkAutoCloseable;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -328,7 +330,7 @@ final class S3Connection implements AutoCloseable {
     }
 
     private static TrustManager[] trustManagers(Setting caFile) {
-        try (var in = Files.newInputStream(Path.of(caFile.value()))) {
+        try (var in = new ByteArrayInputStream(UserText.bytes(Path.of(caFile.value())))) {
             var store = KeyStore.getInstance(KeyStore.getDefaultType());
             store.load(null, null);
             for (var certificate :

@@ -7,6 +7,7 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.http.HttpRoute;
 import dev.quorate.io.Sha256;
+import dev.quorate.io.UserText;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.release.ReleaseOrigin;
@@ -16,7 +17,6 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
@@ -89,7 +89,7 @@ final class OfficialArchive implements BinarySource {
     /// Returns the operator's digest of an archive, or else the one that Quorate knows.
     private Optional<Sha256> pinned(String name) throws IOException {
         var file = machine.variable(PINS);
-        var own = file.isPresent() ? Files.readString(Path.of(file.get())) : "";
+        var own = file.isPresent() ? UserText.read(Path.of(file.get())) : "";
         var known =
                 Resources.toString(
                         Resources.getResource(OfficialArchive.class, "SHA256SUMS"),
