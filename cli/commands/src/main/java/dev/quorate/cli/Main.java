@@ -149,6 +149,7 @@ public final class Main {
             return runWithReserve(parsed);
         }
         try {
+            command.printFullTimes();
             supplyKeys(parsed, command);
             int code = runWithReserve(parsed);
             return code == ExitCode.DONE && command.unverified() ? ExitCode.WARNINGS : code;

@@ -8,6 +8,7 @@ import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.ResultJson;
 import dev.quorate.app.ResultJson.Items;
+import dev.quorate.app.TimePoint;
 import dev.quorate.app.activity.ActivityService;
 import dev.quorate.app.activity.PlanCommands;
 import dev.quorate.app.activity.RequestBudget.ExceededException;
@@ -20,8 +21,7 @@ import dev.quorate.manager.control.Cluster;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.OffsetDateTime;
-import java.time.format.DateTimeParseException;
+import java.time.ZoneId;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -30,6 +30,10 @@ import java.util.regex.Pattern;
 /// Serves the result records of the application layer under `/api/v1`, as `-o json` prints them.
 /// `openapi.json` describes each path.
 public record Api(Services services, LiveStatus live, ActivityService activity) implements Handler {
+    /// An offset's `+` arrives as a space unless it is encoded.
+    private static final Pattern UNENCODED_PLUS =
+            Pattern.compile("(:\\d\\d(?:\\.\\d+)?) +(?=\\d\\d(?::?\\d\\d)?$)");
+
     private static final Pattern CLUSTER = Pattern.compile("/api/v1/clusters/([^/]+)(/[a-z-]+)?");
     private static final String JSON = "application/json";
     private static final Duration DEFAULT_RANGE = Duration.ofDays(1);
@@ -162,17 +166,19 @@ public record Api(Services services, LiveStatus live, ActivityService activity) 
         };
     }
 
-    private static Instant requiredTime(Request request, String parameter) {
+    private Instant requiredTime(Request request, String parameter) {
         return time(request, parameter).orElseThrow(() -> invalid(parameter + " is missing"));
     }
 
-    private static Optional<Instant> time(Request request, String parameter) {
+    private Optional<Instant> time(Request request, String parameter) {
+        Instant now = services.clock().instant();
         try {
-            // An unencoded `+` arrives as a space.
             return request.parameter(parameter)
-                    .map(text -> OffsetDateTime.parse(text.strip().replace(' ', '+')).toInstant());
-        } catch (DateTimeParseException malformed) {
-            throw invalid(parameter + " is not an RFC 3339 time");
+                    .map(text -> UNENCODED_PLUS.matcher(text.strip()).replaceFirst("$1+"))
+                    .map(text -> TimePoint.parse(text, now, ZoneId.systemDefault()));
+        } catch (IllegalArgumentException malformed) {
+            throw invalid(
+                    parameter + ": " + Text.printable(String.valueOf(malformed.getMessage())));
         }
     }
 

@@ -152,6 +152,10 @@ class RequestLimitsTest {
         "/backups, true, backup list -c dev",
         "/window, true, backup status -c dev",
         "/restore-plan?at=" + NINE + ", true, restore plan -c dev --to-time 2026-01-02T09:00:00",
+        "/restore-plan?at=2026-01-02T10:00:00+01:00, true, restore plan -c dev --to-time"
+                + " 2026-01-02T09:00:00",
+        "/restore-plan?at=2026-01-02+10:00+%2B0100, true, restore plan -c dev --to-time"
+                + " 2026-01-02T09:00:00",
         "/deletion-plan?from=" + NINE + "&to=" + TEN + ", true, backup log -c dev --deleted",
         "/put-plan?from=" + NINE + "&to=" + TEN + ", true, revert -c dev --prefix",
         "/revert-plan?prefix=/a/&since="
@@ -170,6 +174,18 @@ class RequestLimitsTest {
                 .isThrownBy(() -> site.refuse(request, EXCEEDED))
                 .satisfies(error ->
                         assertThat(error.remedy().text()).startsWith("quorate " + command));
+    }
+
+    @Test
+    void theApiRefusesATimeBeyondAnyCalendarAsBadInput() throws Exception {
+        Site site = site();
+        Request request =
+                TestRequests.of("/api/v1/clusters/dev/restore-plan?at=-999999999-01-01T00:00:00Z");
+
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(() -> site.refuse(request, EXCEEDED))
+                .withMessageContaining("is out of range")
+                .satisfies(error -> assertThat(error.code()).isEqualTo(ErrorCode.USAGE));
     }
 
     @ParameterizedTest

@@ -7,6 +7,7 @@ import dev.quorate.ShellText;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.FullHeap;
+import dev.quorate.app.TimePoint;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.kit.RecoveryKit;
@@ -20,6 +21,7 @@ import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.GivenOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.cli.option.TargetOptions;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -33,6 +35,7 @@ import picocli.CommandLine.Spec;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -100,6 +103,25 @@ public abstract class BaseCommand
                                 "--to-backup",
                                 "--from-file")
                         .noneMatch(spec.commandLine().getParseResult()::hasMatchedOption);
+    }
+
+    /// Prints each time that was given without a date in full. This is called before the command
+    /// runs.
+    public final void printFullTimes() {
+        for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
+            for (String text : option.originalStringValues()) {
+                if (option.paramLabel().equals("TIME") && TimePoint.lacksDate(text)) {
+                    String name = option.longestName();
+                    Instant at =
+                            TargetOptions.time(
+                                    name,
+                                    text,
+                                    environment().clock().instant(),
+                                    spec.commandLine());
+                    terminal().note("%s %s is %s".formatted(name, text, at));
+                }
+            }
+        }
     }
 
     /// Reads the recovery kit, if one was given, and offers the saved identities. This is called

@@ -1,15 +1,11 @@
 package dev.quorate.cli.option;
 
-import dev.quorate.app.TimePoint;
-
 import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 
 import java.time.Instant;
-import java.time.ZoneId;
 import java.util.Optional;
 
 /// The option that limits what a new signing key endorses.
@@ -23,12 +19,7 @@ public final class LeakOption {
     private @Nullable String since;
 
     public Optional<Instant> since(CommandLine commandLine, Instant now) {
-        try {
-            return Optional.ofNullable(since)
-                    .map(text -> TimePoint.parse(text, now, ZoneId.systemDefault()));
-        } catch (IllegalArgumentException malformed) {
-            throw new ParameterException(
-                    commandLine, "--leaked-since: " + malformed.getMessage(), malformed);
-        }
+        return Optional.ofNullable(since)
+                .map(text -> TargetOptions.time("--leaked-since", text, now, commandLine));
     }
 }

@@ -1,6 +1,5 @@
 package dev.quorate.cli.option;
 
-import dev.quorate.app.TimePoint;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -18,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -128,17 +126,8 @@ public final class StoreOptions {
                         + " it.")
     void time(String text) {
         var now = Instant.now();
-        try {
-            time =
-                    Optional.of(
-                            TimePoint.parse(
-                                    text,
-                                    now.truncatedTo(ChronoUnit.SECONDS),
-                                    ZoneId.systemDefault()));
-        } catch (IllegalArgumentException invalid) {
-            throw new ParameterException(
-                    command.commandLine(), "--store-time: " + invalid.getMessage());
-        }
+        Instant second = now.truncatedTo(ChronoUnit.SECONDS);
+        time = Optional.of(TargetOptions.time("--store-time", text, second, command.commandLine()));
         if (time.get().isAfter(now)) {
             throw new ParameterException(
                     command.commandLine(), "--store-time: %s is in the future".formatted(text));

@@ -112,7 +112,8 @@ public class TargetOptions {
     /// Parses an absolute or relative time.
     public static RestoreTarget.Time timed(
             String option, String text, Instant now, CommandLine commandLine) {
-        return new RestoreTarget.Time(time(option, text, now, commandLine), text);
+        Instant at = time(option, text, now, commandLine);
+        return new RestoreTarget.Time(at, TimePoint.lacksDate(text) ? at.toString() : text);
     }
 
     /// Parses the value of an option as a point in time.

@@ -1,16 +1,14 @@
 package dev.quorate.cli.restore;
 
-import dev.quorate.app.TimePoint;
 import dev.quorate.app.recovery.FileRebuild;
+import dev.quorate.cli.option.TargetOptions;
 
 import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 
 import java.time.Instant;
-import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -38,13 +36,9 @@ public final class NodeFileOptions {
     ///
     /// @throws ParameterException if the time is invalid
     public FileRebuild.Choice choice(Instant now, CommandLine commandLine) {
-        try {
-            var time =
-                    Optional.ofNullable(at)
-                            .map(text -> TimePoint.parse(text, now, ZoneId.systemDefault()));
-            return new FileRebuild.Choice(time, Set.copyOf(accepted));
-        } catch (IllegalArgumentException invalid) {
-            throw new ParameterException(commandLine, "--files-at: " + invalid.getMessage());
-        }
+        var time =
+                Optional.ofNullable(at)
+                        .map(text -> TargetOptions.time("--files-at", text, now, commandLine));
+        return new FileRebuild.Choice(time, Set.copyOf(accepted));
     }
 }

@@ -34,6 +34,16 @@ class TimePointTest {
         "2026-01-02 03:04 Europe/Berlin, 2026-01-02T02:04:00Z",
         "2026-07-02T03:04:05[Europe/Berlin], 2026-07-02T01:04:05Z",
         "2026-01-02 03:04 UTC, 2026-01-02T03:04:00Z",
+        "2026-01-02 03:04 utc, 2026-01-02T03:04:00Z",
+        "2026-01-02t03:04z, 2026-01-02T03:04:00Z",
+        "2026-01-02 14:02 +01:00, 2026-01-02T13:02:00Z",
+        "2026-01-02 14:02+0100, 2026-01-02T13:02:00Z",
+        "2026-01-02\u00a014:02 -05, 2026-01-02T19:02:00Z",
+        "2026-01-02 3:04 europe/berlin, 2026-01-02T02:04:00Z",
+        "11:13Z, 2026-05-01T11:13:00Z",
+        "13:30:05 Europe/Berlin, 2026-05-01T11:30:05Z",
+        "01:00+14:00, 2026-05-01T11:00:00Z",
+        "now, 2026-05-01T12:00:00Z",
         "now-15m, 2026-05-01T11:45:00Z"
     })
     void parsesTimeWithZone(String text, Instant time) {
@@ -57,6 +67,17 @@ class TimePointTest {
 
         shell.run((command + " 2026-01-02T03:04:05").split(" "))
                 .expectRefusal(2, "has no time zone", "2026-01-02T03:04:05Z");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"restore plan -c dev --to-time", "backup log -c dev --since"})
+    void commandsPrintATimeOfTodayInFull(String command, @TempDir Path directory)
+            throws IOException {
+        var shell = new Shell(directory.resolve("home"));
+        shell.register("dev");
+
+        assertThat(shell.run((command + " 00:00Z").split(" ")).err())
+                .containsPattern("00:00Z is \\d{4}-\\d\\d-\\d\\dT00:00:00Z");
     }
 
     @Test
@@ -85,6 +106,9 @@ class TimePointTest {
                 "now-5",
                 "2026-01-02 03:04 Nowhere/Land",
                 "2026-01-02T25:00:00Z",
+                "12:01Z",
+                "11:13",
+                "+999999999-01-01T00:00:00Z",
                 "1767323045"
             })
     void rejectsMalformedTimes(String text) {

@@ -3,7 +3,6 @@ package dev.quorate.web.pages;
 import dev.quorate.app.TimePoint;
 import dev.quorate.web.Request;
 
-import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -21,7 +20,7 @@ record TimeField(String text, Optional<Instant> at, Optional<String> problem) {
         if (typed.isPresent()) {
             return parse(typed.get(), now);
         }
-        return TimeRange.instant(request, "at").map(TimeField::of).orElse(EMPTY);
+        return TimeRange.instant(request, "at", now).map(TimeField::of).orElse(EMPTY);
     }
 
     static TimeField of(Instant at) {
@@ -38,13 +37,9 @@ record TimeField(String text, Optional<Instant> at, Optional<String> problem) {
                         "'%s' is in the future: it is now %s UTC"
                                 .formatted(text, TimeRange.second(now)));
             }
-            return valid(text, at);
+            return valid(TimePoint.lacksDate(text) ? TimeRange.second(at) : text, at);
         } catch (IllegalArgumentException malformed) {
             return invalid(text, String.valueOf(malformed.getMessage()));
-        } catch (DateTimeException | ArithmeticException overflow) {
-            return invalid(
-                    text,
-                    "'%s' is out of range: use a time in the recovery window".formatted(text));
         }
     }
 

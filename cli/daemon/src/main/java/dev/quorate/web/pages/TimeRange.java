@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
+import dev.quorate.app.TimePoint;
 import dev.quorate.web.Request;
 import dev.quorate.web.pages.Frame.Link;
 
@@ -11,7 +12,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,10 +45,11 @@ record TimeRange(Instant from, Instant to, Kind kind) {
 
     /// Reads `range`, or `from` and `to`. The default begins with the data.
     static TimeRange of(Request request, Instant now, Optional<Instant> oldest) {
-        var from = instant(request, "from");
+        var from = instant(request, "from", now);
         if (from.isPresent()) {
             return fixed(
-                    from.get(), Duration.between(from.get(), instant(request, "to").orElse(now)));
+                    from.get(),
+                    Duration.between(from.get(), instant(request, "to", now).orElse(now)));
         }
         String name = request.parameter("range").orElse(AUTO);
         if (name.equals(AUTO)) {
@@ -62,14 +63,12 @@ record TimeRange(Instant from, Instant to, Kind kind) {
         return new TimeRange(now.minus(PRESETS.get(names.indexOf(name))), now, Kind.PRESET);
     }
 
-    static Optional<Instant> instant(Request request, String name) {
+    static Optional<Instant> instant(Request request, String name, Instant now) {
         return request.parameter(name)
                 .map(text -> {
                     try {
-                        // Unlike Instant.parse, this rejects the years in which arithmetic
-                        // overflows.
-                        return Instant.ofEpochMilli(Instant.parse(text).toEpochMilli());
-                    } catch (DateTimeParseException | ArithmeticException e) {
+                        return TimePoint.parseUtc(text, now).truncatedTo(ChronoUnit.MILLIS);
+                    } catch (IllegalArgumentException _) {
                         throw invalid(name, text, "a time such as 2026-12-11T09:00:00Z");
                     }
                 });

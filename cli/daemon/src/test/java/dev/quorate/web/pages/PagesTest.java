@@ -556,6 +556,18 @@ class PagesTest {
                 .doesNotContain("/plan?", "<script>");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "now, 2026-03-01T12:00:00Z",
+        "2026-03-01 12:30 +01:00, 2026-03-01T11:30:00Z",
+        "2026-03-01 12:30+0100, 2026-03-01T11:30:00Z",
+        "2026-03-01 11:30 utc, 2026-03-01T11:30:00Z",
+        "11:30, 2026-03-01T11:30:00Z"
+    })
+    void takesTimesAsPeopleTypeThem(String typed, String meant) throws Exception {
+        assertThat(body(submitTime(typed))).contains("/plan?at=" + meant);
+    }
+
     @Test
     void typedRangeSelectsARevertThatARefreshDoesNotMoveAndKeepsThePrefixAsText() throws Exception {
         new TestState(stateRoot).register("dev");
