@@ -233,7 +233,8 @@ class KitReadingScenariosTest {
         Story.play(story -> {
             Path kit = issue(story);
             String fingerprint = RecoveryKit.read(kit).fingerprint();
-            Files.writeString(kit, Files.readString(kit).replace(fingerprint, "SHA256:other"));
+            Files.writeString(
+                    kit, Files.readString(kit).replace(fingerprint, "SHA256:" + "a".repeat(43)));
 
             for (String command : List.of("restore plan --latest", "dr recover-quorum")) {
                 assertThat(run(story, command, kit).err())

@@ -289,6 +289,25 @@ class KitWritingScenariosTest {
     }
 
     @Test
+    void updatesAKitOnOneLineButNeverAFileWithOtherText() throws IOException {
+        Story.play(story -> {
+            Path kit = issue(story);
+            String clean = Files.readString(kit);
+            String mail = "Hi Kim,\n" + clean + "Thanks\n";
+            Files.writeString(kit, mail);
+
+            assertThat(story.run("cluster apply --recovery-kit " + kit).expect(2).err())
+                    .contains("the file also has other text");
+            assertThat(Files.readString(kit)).isEqualTo(mail);
+
+            Files.writeString(kit, clean.replace("\n", " "));
+            story.run("cluster apply --recovery-kit " + kit).expect(0);
+
+            assertThat(Files.readString(kit)).isEqualTo(clean);
+        });
+    }
+
+    @Test
     void killedCreationLeavesACompleteKitAndResumesWithIt() throws IOException {
         Story.play(story -> {
             Deployment deployment = story.deployment;

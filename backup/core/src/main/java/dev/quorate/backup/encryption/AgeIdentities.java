@@ -7,18 +7,19 @@ import com.exceptionfactory.jagged.framework.stream.StandardDecryptingChannelFac
 import com.exceptionfactory.jagged.x25519.X25519KeyFactory;
 import com.exceptionfactory.jagged.x25519.X25519KeyPairGenerator;
 import com.exceptionfactory.jagged.x25519.X25519RecipientStanzaReaderFactory;
+import com.google.common.base.CharMatcher;
 import com.google.common.hash.Hashing;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.io.UserText;
 
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.BufferUnderflowException;
 import java.nio.channels.Channels;
-import java.nio.charset.MalformedInputException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +37,10 @@ public final class AgeIdentities {
 
     private static final Remedy IDENTITY_REMEDY =
             Remedy.repeat().with("--identity", "FILE").comment("a key file from age-keygen");
-    public static final int FILE_BYTES_MAX = 1 << 20;
+
+    /// Editors and password managers add these around a line.
+    private static final CharMatcher PADDING =
+            CharMatcher.whitespace().or(CharMatcher.anyOf("\"'"));
 
     private final List<RecipientStanzaReader> keys;
     private final List<String> texts;
@@ -146,31 +150,43 @@ public final class AgeIdentities {
         if (!Files.isRegularFile(file)) {
             throw refused(file + " does not exist or is not a regular file", IDENTITY_REMEDY);
         }
-        if (Files.size(file) > FILE_BYTES_MAX) {
-            throw refused(file + " is too large to be an identity file", IDENTITY_REMEDY);
-        }
         var keys = new ArrayList<RecipientStanzaReader>();
         var texts = new ArrayList<String>();
-        var number = 0;
-        for (var line : lines(file)) {
-            number++;
-            if (line.isBlank() || line.startsWith("#")) {
-                continue;
+        List<String> lines = lines(file);
+        for (int i = 0; i < lines.size(); i++) {
+            String line = lines.get(i);
+            if (!line.isEmpty() && !line.startsWith("#")) {
+                keys.add(key(file, i + 1, line));
+                texts.add(line);
             }
-            keys.add(key(file, number, line.strip()));
-            texts.add(line.strip());
         }
         if (keys.isEmpty()) {
-            throw refused(file + " contains no age identity", IDENTITY_REMEDY);
+            throw noIdentity(file, lines);
         }
         return new AgeIdentities(keys, texts);
     }
 
+    private static OperatorException noIdentity(Path file, List<String> comments) {
+        for (int i = 0; i < comments.size(); i++) {
+            if (isKey(comments.get(i))) {
+                return refused(
+                        "%s:%d: the identity is part of a comment, because its line begins with #"
+                                .formatted(file, i + 1),
+                        Remedy.check("put AGE-SECRET-KEY-1... on a line of its own")
+                                .or(
+                                        Remedy.check(
+                                                "if the file is a recovery kit, pass it with"
+                                                        + " --recovery-kit")));
+            }
+        }
+        return refused(file + " contains no age identity", IDENTITY_REMEDY);
+    }
+
     private static List<String> lines(Path file) throws IOException {
         try {
-            return Files.readAllLines(file);
-        } catch (MalformedInputException binary) {
-            throw refused(file + " is not a text file", IDENTITY_REMEDY);
+            return UserText.read(file).lines().map(PADDING::trimFrom).toList();
+        } catch (UserText.UnreadableException notText) {
+            throw refused(file + " " + notText.reason(), IDENTITY_REMEDY);
         }
     }
 

@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -149,6 +150,33 @@ class AgeEncryptionTest {
                         OperatorException.class,
                         refused -> assertThat(refused.failure()).isEqualTo(Failure.BAD_INPUT));
         assertThat(sink.size()).isZero();
+    }
+
+    @Test
+    void readsAnIdentityAsEditorsAndPasswordManagersSaveIt() throws IOException {
+        String text = "# a comment\r\n" + ANNE_IDENTITY.strip();
+        for (byte[] content :
+                List.of(
+                        ("\uFEFF" + text).getBytes(StandardCharsets.UTF_8),
+                        text.getBytes(StandardCharsets.UTF_16),
+                        text.indent(4).getBytes(StandardCharsets.UTF_8),
+                        ("\"" + text + "\"").getBytes(StandardCharsets.UTF_8))) {
+            var file = Files.write(directory.resolve("identity"), content);
+
+            assertThat(AgeIdentities.read(file).recipients().texts()).containsExactly(ANNE);
+        }
+    }
+
+    @Test
+    void namesTheLineOfAnIdentityInAComment() throws IOException {
+        var file =
+                Files.writeString(
+                        directory.resolve("identity"),
+                        "# a comment " + ANNE_IDENTITY.replace("\n", " "));
+
+        assertThatThrownBy(() -> AgeIdentities.read(file))
+                .hasMessageContaining(file + ":1: the identity is part of a comment")
+                .hasMessageNotContaining("GFPYY");
     }
 
     @Test

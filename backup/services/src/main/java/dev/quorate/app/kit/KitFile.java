@@ -33,7 +33,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /// The only writer of recovery kits. It replaces a file only if that is a kit with the same
-/// identities. A kit that comes through a pipe is only read.
+/// identities, and has no other text. A kit that comes through a pipe is only read.
 final class KitFile implements KitUpdate {
     private final Clusters clusters;
     private final KitReader reader;
@@ -87,7 +87,8 @@ final class KitFile implements KitUpdate {
         this.pipe = RecoveryKit.isPipe(file);
         this.cluster = newKit.cluster();
         this.purpose = purpose;
-        this.earlier = existing();
+        Optional<KitParser.Found> found = existing();
+        this.earlier = found.map(KitParser.Found::kit);
         this.keys = earlier.map(RecoveryKit::keys).orElseGet(RecoveryKit.Keys::generate);
         List<String> own = ownKeys.stream().map(VerifyingKey::fingerprint).toList();
         this.foreign =
@@ -96,6 +97,9 @@ final class KitFile implements KitUpdate {
 
         if (isNew()) {
             newKit.requireNoKitInState();
+        }
+        if (!isOnlyRead()) {
+            found.ifPresent(this::requireNoOtherText);
         }
         if (!pipe) {
             requireUsableDirectory();
@@ -129,16 +133,30 @@ final class KitFile implements KitUpdate {
         return earlier.filter(RecoveryKit::isComplete).isEmpty() && !newKit.isInUse(keys);
     }
 
-    private Optional<RecoveryKit> existing() throws IOException {
-        Optional<RecoveryKit> kit = RecoveryKit.find(file);
-        if (kit.isEmpty() && Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+    private Optional<KitParser.Found> existing() {
+        Optional<KitParser.Found> found = RecoveryKit.find(file);
+        if (found.isEmpty() && Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
             throw occupied("it is not a recovery kit");
         }
-        if (kit.isPresent() && !kit.get().cluster().equals(cluster)) {
+        if (found.isPresent() && !found.get().kit().cluster().equals(cluster)) {
             throw occupied(
-                    "it is the recovery kit of cluster \"%s\"".formatted(kit.get().cluster()));
+                    "it is the recovery kit of cluster \"%s\""
+                            .formatted(found.get().kit().cluster()));
         }
-        return kit;
+        return found;
+    }
+
+    /// Another file name is no remedy here, because a new kit would have new keys.
+    private void requireNoOtherText(KitParser.Found found) {
+        if (found.hasOtherText()) {
+            throw ErrorCode.FILE_EXISTS.error(
+                    "cannot update the recovery kit %s: the file also has other text, which would be lost"
+                            .formatted(file),
+                    "The file is unchanged.",
+                    Remedy.check(
+                            "copy only the kit into a new file, from \"# Quorate recovery kit\" to"
+                                + " the last secret key, and pass that file to --recovery-kit"));
+        }
     }
 
     /// Returns whether the command needs no write access, unless it outdates the kit.
@@ -309,7 +327,10 @@ final class KitFile implements KitUpdate {
                             "The cluster's settings are stored, but the kit was not updated.")
                     .withRemedy(
                             RecoveryKits.issue(cluster, file.toString())
-                                    .comment("once the file is writable"));
+                                    .comment(
+                                            unwritten.code() == ErrorCode.FILE_EXISTS
+                                                    ? "once the file has only this kit"
+                                                    : "once the file is writable"));
         }
         KitRecord.file(state.get()).write(KitRecord.of(kit));
         if (written.isEmpty() && isNew() && newKit.isOverridden()) {
@@ -348,10 +369,11 @@ final class KitFile implements KitUpdate {
 
     private void write(String text) throws IOException {
         // The file may have changed during a prompt.
-        Optional<RecoveryKit> present = existing();
-        if (present.isPresent() && !present.get().keys().equals(keys)) {
+        Optional<KitParser.Found> present = existing();
+        if (present.isPresent() && !present.get().kit().keys().equals(keys)) {
             throw occupied("another command has written a kit there");
         }
+        present.ifPresent(this::requireNoOtherText);
         byte[] content = text.getBytes(StandardCharsets.UTF_8);
         try {
             if (present.isPresent()) {

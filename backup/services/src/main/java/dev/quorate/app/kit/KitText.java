@@ -18,6 +18,11 @@ import java.util.Optional;
 /// Composes the file of a kit: instructions for an operator who has nothing else, and then the
 /// content.
 final class KitText {
+    // KitParser and KitCopy look for these words, also in the kits of earlier releases.
+    static final String TITLE = "Quorate recovery kit for the etcd cluster";
+    static final String DIRECTORY = "The store: the directory ";
+    static final String LAST_INSTRUCTION = "Quorate reads the remaining lines. Do not edit them.";
+
     private final List<String> comments = new ArrayList<>();
     private final RecoveryKit kit;
 
@@ -48,7 +53,7 @@ final class KitText {
     }
 
     private String withContent() {
-        comments.add("Quorate reads the remaining lines. Do not edit them.");
+        comments.add(LAST_INSTRUCTION);
         var lines = new ArrayList<String>();
         comments.forEach(line -> lines.add(("# " + Text.printable(line)).strip()));
         lines.addAll(kit.lines());
@@ -56,7 +61,7 @@ final class KitText {
     }
 
     private void addIntroduction() {
-        comments.add("Quorate recovery kit for the etcd cluster \"%s\"".formatted(kit.cluster()));
+        comments.add("%s \"%s\"".formatted(TITLE, kit.cluster()));
         comments.add("");
         comments.add(
                 "This file opens the backups, and gives full control of the cluster. Keep it away"
@@ -90,7 +95,7 @@ final class KitText {
 
     private static String storeAccess(StoreAddress store) {
         if (store.directory().isPresent()) {
-            return "The store: the directory " + store.directory().get();
+            return DIRECTORY + store.directory().get();
         }
         // The kit has the CA.
         List<String> needed = Stores.prerequisites(store.withCaFile(Optional.empty()));

@@ -6,10 +6,10 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.io.UserText;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -17,12 +17,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /// The content of a recovery kit. The file is an age identity file whose comments say where the
 /// backups are and which key signs them. `docs/reference/formats.md` has the layout.
@@ -30,8 +26,7 @@ public final class RecoveryKit {
     static final Remedy COPY_THE_KIT =
             Remedy.check("copy the kit to this machine, and pass its path");
 
-    private static final String FORMAT = "1";
-    private static final Pattern SETTING = Pattern.compile("# ([a-z0-9-]+): (.+)");
+    static final String FORMAT = "1";
 
     /// The secret keys of a kit, each a line such as `AGE-SECRET-KEY-1…`.
     ///
@@ -49,7 +44,7 @@ public final class RecoveryKit {
             return recipient(escrow);
         }
 
-        private static String recipient(String identity) {
+        static String recipient(String identity) {
             return AgeIdentities.of(List.of(identity)).recipients().texts().getFirst();
         }
 
@@ -86,7 +81,12 @@ public final class RecoveryKit {
     /// @throws OperatorException (bad input) if the file is not a complete kit. The message never
     ///   has a secret.
     public static RecoveryKit read(Path file) throws IOException {
-        RecoveryKit kit = find(file).orElseThrow(() -> notAKit(file));
+        RecoveryKit kit;
+        try {
+            kit = load(file).orElseThrow(() -> notAKit(file)).kit();
+        } catch (UserText.UnreadableException notText) {
+            throw unreadable(file, "it " + notText.reason(), COPY_THE_KIT);
+        }
         if (!kit.isComplete()) {
             throw ErrorCode.CREDENTIALS_INVALID.error(
                     "the recovery kit %s has no fingerprint, because the command that wrote it did not finish"
@@ -109,46 +109,39 @@ public final class RecoveryKit {
     /// if the file does not exist.
     ///
     /// @throws OperatorException (bad input) if the file cannot be read, or has a damaged kit
-    static Optional<RecoveryKit> find(Path file) throws IOException {
+    static Optional<KitParser.Found> find(Path file) {
+        try {
+            return load(file);
+        } catch (UserText.UnreadableException _) {
+            return Optional.empty();
+        }
+    }
+
+    private static Optional<KitParser.Found> load(Path file) throws UserText.UnreadableException {
         if (AgeIdentities.isKey(file.toString())) {
             throw ErrorCode.USAGE.error(
                     "a recovery kit must be the name of a file, not its content",
                     Remedy.check("save the kit in a file, and pass the name of that file"));
         }
-        Optional<byte[]> content = readContent(file);
-        if (content.isEmpty() || content.get().length > AgeIdentities.FILE_BYTES_MAX) {
-            return Optional.empty();
-        }
-        List<String> lines =
-                new String(content.get(), StandardCharsets.UTF_8)
-                        .lines()
-                        .map(String::strip)
-                        .toList();
-        var settings = new HashMap<String, String>();
-        for (String line : lines) {
-            Matcher setting = SETTING.matcher(line);
-            if (setting.matches()) {
-                settings.put(setting.group(1), setting.group(2));
-            }
-        }
-        if (!settings.containsKey("kit-format")) {
-            return Optional.empty();
-        }
+        Optional<String> text = readText(file);
         try {
-            return Optional.of(parse(settings, lines));
+            return text.flatMap(KitParser::parse);
         } catch (IllegalArgumentException | OperatorException damaged) {
             throw ErrorCode.CREDENTIALS_INVALID.error(
                     "cannot use the recovery kit %s: %s"
                             .formatted(file, Text.printable(String.valueOf(damaged.getMessage()))),
-                    Remedy.check("use another copy of the kit"));
+                    Remedy.check("correct that part in a copy of the file, and pass the copy")
+                            .or(Remedy.check("use another copy of the kit")));
         }
     }
 
     /// Returns empty if the file does not exist.
-    private static Optional<byte[]> readContent(Path file) {
-        byte[] content;
-        try (InputStream in = Files.newInputStream(file)) {
-            content = in.readNBytes(AgeIdentities.FILE_BYTES_MAX + 1);
+    private static Optional<String> readText(Path file) throws UserText.UnreadableException {
+        String text;
+        try {
+            text = UserText.read(file);
+        } catch (UserText.UnreadableException notText) {
+            throw notText;
         } catch (NoSuchFileException _) {
             if (isPipe(file)) {
                 throw unreadable(
@@ -170,62 +163,18 @@ public final class RecoveryKit {
         } catch (IOException failed) {
             throw unreadable(file, ErrorText.of(failed), COPY_THE_KIT);
         }
-        if (content.length == 0 && isPipe(file)) {
+        if (text.isEmpty() && isPipe(file)) {
             throw unreadable(
                     file,
                     "the pipe is empty",
                     Remedy.check("check the command that sends the kit"));
         }
-        return Optional.of(content);
+        return Optional.of(text);
     }
 
     private static OperatorException unreadable(Path file, String cause, Remedy remedy) {
         return ErrorCode.CREDENTIALS_INVALID.error(
                 "cannot read the recovery kit %s: %s".formatted(file, cause), remedy);
-    }
-
-    private static RecoveryKit parse(Map<String, String> settings, List<String> lines) {
-        if (!FORMAT.equals(settings.get("kit-format"))) {
-            throw new IllegalArgumentException("a newer version of Quorate has written it");
-        }
-        if (settings.values().stream().anyMatch(AgeIdentities::isKey)) {
-            throw new IllegalArgumentException("its line breaks were changed");
-        }
-        var identities =
-                new ArrayList<>(
-                        lines.stream()
-                                .filter(line -> !line.isEmpty() && !line.startsWith("#"))
-                                .toList());
-        String backup = take(identities, required(settings, "backup-recipient"));
-        String escrow = take(identities, required(settings, "escrow-recipient"));
-        var keys = new Keys(backup, escrow, List.copyOf(identities));
-        var _ = AgeIdentities.of(keys.all());
-        var _ = required(settings, "store");
-        byte[] ca = Base64.getDecoder().decode(settings.getOrDefault("store-ca", ""));
-        return new RecoveryKit(
-                required(settings, "cluster"),
-                settings.getOrDefault("fingerprint", ""),
-                StoreAddress.fromSettings(settings),
-                new String(ca, StandardCharsets.UTF_8),
-                keys);
-    }
-
-    private static String required(Map<String, String> settings, String name) {
-        String value = settings.get(name);
-        if (value == null) {
-            throw new IllegalArgumentException("the line \"# %s:\" is missing".formatted(name));
-        }
-        return value;
-    }
-
-    /// Removes and returns the identity of a recipient.
-    private static String take(List<String> identities, String recipient) {
-        for (int i = 0; i < identities.size(); i++) {
-            if (Keys.recipient(identities.get(i)).equals(recipient)) {
-                return identities.remove(i);
-            }
-        }
-        throw new IllegalArgumentException("the identity of %s is missing".formatted(recipient));
     }
 
     private static OperatorException notAKit(Path file) {
@@ -234,7 +183,7 @@ public final class RecoveryKit {
                     "the recovery kit %s does not exist".formatted(file), COPY_THE_KIT);
         }
         return ErrorCode.CREDENTIALS_INVALID.error(
-                "%s is not a recovery kit".formatted(file),
+                "%s is not a recovery kit: it has no line \"# kit-format:\"".formatted(file),
                 Remedy.check(
                         "pass the file that --recovery-kit has written; a plain age identity file"
                                 + " goes with --identity"));

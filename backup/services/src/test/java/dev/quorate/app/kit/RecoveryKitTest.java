@@ -14,6 +14,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -21,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 
 class RecoveryKitTest {
+    private static final String FINGERPRINT = "SHA256:" + "a".repeat(43);
     private static final String CA =
             "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
     private static final StoreAddress STORE =
@@ -38,7 +42,7 @@ class RecoveryKitTest {
 
     private final RecoveryKit.Keys keys = RecoveryKit.Keys.generate();
     private final List<String> lines =
-            new RecoveryKit("shop", "SHA256:abc", STORE, CA, keys).lines();
+            new RecoveryKit("shop", FINGERPRINT, STORE, CA, keys).lines();
 
     @TempDir private Path directory;
 
@@ -53,10 +57,36 @@ class RecoveryKitTest {
         RecoveryKit kit = RecoveryKit.read(file(String.join("\r\n", lines) + "\r\n" + appended));
 
         assertThat(kit.cluster()).isEqualTo("shop");
-        assertThat(kit.fingerprint()).isEqualTo("SHA256:abc");
+        assertThat(kit.fingerprint()).isEqualTo(FINGERPRINT);
         assertThat(kit.store()).isEqualTo(STORE);
         assertThat(kit.storeCa()).contains(CA);
         assertThat(kit.lines()).containsAll(lines).endsWith(appended);
+    }
+
+    @Test
+    void readsAKitWithAByteOrderMark() throws IOException {
+        String text = "\uFEFF" + String.join("\r\n", lines);
+
+        for (Charset charset : List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE)) {
+            Path file = Files.writeString(directory.resolve("shop.kit"), text, charset);
+
+            assertThat(RecoveryKit.read(file).lines()).isEqualTo(lines);
+        }
+    }
+
+    @Test
+    void hugeFileIsRefusedWithTheLimit() throws IOException {
+        Path file = directory.resolve("snapshot.db");
+        try (var sparse = new RandomAccessFile(file.toFile(), "rw")) {
+            sparse.setLength(1 << 30);
+        }
+
+        assertThatThrownBy(() -> RecoveryKit.read(file))
+                .isInstanceOf(OperatorException.class)
+                .hasMessageContainingAll("snapshot.db", "larger than 4");
+        assertThatThrownBy(() -> AgeIdentities.read(file))
+                .isInstanceOf(OperatorException.class)
+                .hasMessageContainingAll("snapshot.db", "larger than 4");
     }
 
     @Test
@@ -73,7 +103,7 @@ class RecoveryKitTest {
         Map<Path, String> causes =
                 Map.of(
                         directory,
-                        "Is a directory",
+                        "it is a directory",
                         file("").resolve("below"),
                         "Not a directory",
                         link,
@@ -94,12 +124,10 @@ class RecoveryKitTest {
         String text = String.join("\n", lines);
         List<String> damaged =
                 List.of(
-                        text.replace("\nAGE-SECRET", " AGE-SECRET"),
-                        text.replace("\n", " "),
                         text.substring(0, text.length() - 1),
                         text.replace("# store: ", "store: "),
                         text.replace("kit-format: 1", "kit-format: 2"),
-                        text.replace("# fingerprint: SHA256:abc", ""));
+                        text.replace("# fingerprint: " + FINGERPRINT, ""));
 
         for (String content : damaged) {
             Path file = file(content);

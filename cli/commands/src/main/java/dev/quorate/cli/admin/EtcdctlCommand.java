@@ -4,6 +4,7 @@ import dev.quorate.app.cluster.EtcdctlGuard;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.YesOption;
+import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.release.EtcdBinary;
 
 import picocli.CommandLine.Command;
@@ -11,7 +12,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -57,8 +57,8 @@ public final class EtcdctlCommand extends BaseCommand {
             var login = cluster.credentials().login();
             if (login.isPresent()
                     && arguments.stream().noneMatch(word -> word.matches("--user(=.*)?"))) {
-                var password = Files.readString(login.get().passwordFile()).lines().findFirst();
-                etcdctl.environment().put("ETCDCTL_PASSWORD", password.orElse(""));
+                etcdctl.environment()
+                        .put("ETCDCTL_PASSWORD", ClientCredentials.readPassword(login.get()));
             }
         }
         // etcdctl refuses a flag that is also set in the environment.

@@ -9,6 +9,7 @@ import dev.quorate.Text;
 import dev.quorate.certs.HandshakeProbe;
 import dev.quorate.certs.HandshakeResult;
 import dev.quorate.certs.Tls;
+import dev.quorate.io.UserText;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
@@ -56,7 +57,7 @@ final class TlsDiagnosis {
         spec.client()
                 .ifPresent(files -> requireReadable("the client certificate", files.certFile()));
         spec.client().ifPresent(files -> requireReadable("the key file", files.keyFile()));
-        spec.login().ifPresent(login -> requireReadable("the password file", login.passwordFile()));
+        spec.login().ifPresent(TlsDiagnosis::requirePassword);
         TlsDiagnosis diagnosis;
         try {
             diagnosis = new TlsDiagnosis(spec, now);
@@ -74,6 +75,27 @@ final class TlsDiagnosis {
                     diagnosis.client.get());
         }
         return diagnosis;
+    }
+
+    private static void requirePassword(AdoptedAccess.Login login) {
+        requireReadable("the password file", login.passwordFile());
+        Path file = login.passwordFile();
+        try {
+            // An empty file works while authentication is disabled.
+            if (ClientCredentials.readPassword(login).isEmpty() && !UserText.read(file).isBlank()) {
+                throw unusablePassword(
+                        "the first line of the password file %s is empty".formatted(file));
+            }
+        } catch (IOException e) {
+            throw unusablePassword(ClientCredentials.whyUnreadable(login, e));
+        }
+    }
+
+    private static OperatorException unusablePassword(String problem) {
+        return badInput(
+                ErrorCode.CREDENTIALS_INVALID,
+                problem,
+                Remedy.check("use a text file whose first line is the password"));
     }
 
     private static void requireReadable(String what, Path file) {

@@ -14,6 +14,7 @@ import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.io.UserText;
 import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -114,7 +115,7 @@ public final class DaemonIdentities {
     /// Like [#save(RecoveryKit)], for the lines of an identity file.
     public void save(String cluster, String identities) throws IOException {
         Path file = fileFor(cluster);
-        String saved = Files.exists(file) ? Files.readString(file) : "";
+        String saved = Files.exists(file) ? UserText.read(file) : "";
         if (saved.contains(identities)) {
             return;
         }

@@ -27,7 +27,7 @@ class DaemonIdentitiesTest {
                 """
                 # kit-format: 1
                 # cluster: %s
-                # fingerprint: SHA256:any
+                # fingerprint: SHA256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa
                 # store: file:///backups
                 # backup-recipient: %s
                 # escrow-recipient: %s

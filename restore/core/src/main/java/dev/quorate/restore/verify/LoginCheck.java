@@ -1,7 +1,6 @@
 package dev.quorate.restore.verify;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.ErrorText;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
@@ -68,8 +67,8 @@ public record LoginCheck(String cluster, AdoptedAccess access) {
             return Optional.of(
                     new Refuse(
                             ErrorCode.ETCD_DENIED,
-                            "Quorate could not log in after the restore: cannot read the password file %s: %s"
-                                    .formatted(login.passwordFile(), ErrorText.kindOf(unreadable)),
+                            "Quorate could not log in after the restore: "
+                                    + ClientCredentials.whyUnreadable(login, unreadable),
                             Remedy.check("make that file readable")));
         }
         if (!user.get().password().matches(password)) {

@@ -1,9 +1,11 @@
 package dev.quorate.manager.etcd.grpc;
 
+import dev.quorate.ErrorText;
 import dev.quorate.OperatorException;
 import dev.quorate.certs.HandshakeProbe;
 import dev.quorate.certs.HandshakeResult;
 import dev.quorate.certs.Tls;
+import dev.quorate.io.UserText;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.spec.AdoptedAccess;
@@ -15,7 +17,6 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -57,9 +58,19 @@ public record ClientCredentials(
                 true, Optional.of(caFile), Optional.of(client), Optional.empty());
     }
 
-    /// Reads a user's password, which is the first line of its file.
+    /// Reads a user's password, which is the first line of its file. Spaces and quotes are part of
+    /// it.
     public static String readPassword(Login login) throws IOException {
-        return Files.readString(login.passwordFile()).lines().findFirst().orElse("");
+        return UserText.read(login.passwordFile()).lines().findFirst().orElse("");
+    }
+
+    /// Describes a failure of [#readPassword].
+    public static String whyUnreadable(Login login, IOException failure) {
+        String cause =
+                failure instanceof UserText.UnreadableException notText
+                        ? "it " + notText.reason()
+                        : ErrorText.kindOf(failure);
+        return "cannot read the password file %s: %s".formatted(login.passwordFile(), cause);
     }
 
     private Optional<Tunnel> tunnel(Endpoint endpoint) {

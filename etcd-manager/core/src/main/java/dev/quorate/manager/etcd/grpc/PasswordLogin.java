@@ -1,6 +1,5 @@
 package dev.quorate.manager.etcd.grpc;
 
-import dev.quorate.ErrorText;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.spec.AdoptedAccess.Login;
 
@@ -213,9 +212,7 @@ final class PasswordLogin implements ClientInterceptor {
             return ClientCredentials.readPassword(as);
         } catch (IOException e) {
             throw Status.PERMISSION_DENIED
-                    .withDescription(
-                            "cannot read the password file %s: %s"
-                                    .formatted(as.passwordFile(), ErrorText.kindOf(e)))
+                    .withDescription(ClientCredentials.whyUnreadable(as, e))
                     .asException();
         }
     }

@@ -6,6 +6,7 @@ import dev.quorate.Remedy;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
+import dev.quorate.io.UserText;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.observe.data.DataCheck;
 import dev.quorate.manager.observe.data.DataDiagnosis;
@@ -229,7 +230,7 @@ public final class StoredClusterState implements ClusterState, DataDiagnosis.Res
         for (var name : CREDENTIALS) {
             Path file = store.files(key(name));
             if (Files.exists(file)) {
-                secrets.put(directory.resolve(name), Files.readString(file));
+                secrets.put(directory.resolve(name), UserText.read(file));
             }
         }
         return secrets;

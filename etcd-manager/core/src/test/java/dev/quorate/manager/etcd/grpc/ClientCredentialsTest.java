@@ -8,17 +8,48 @@ import dev.quorate.manager.etcd.Etcd.ChangeOutcome;
 import dev.quorate.manager.etcd.Etcd.MembershipChange;
 import dev.quorate.manager.etcd.Etcd.Refusal;
 import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.spec.AdoptedAccess.Login;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 
 class ClientCredentialsTest {
     private static final Endpoint ENDPOINT = new Endpoint("127.0.0.1", 1);
     private static final Duration DEADLINE = Duration.ofSeconds(5);
+
+    @Test
+    void passwordIsTheFirstLineInEveryEncoding(@TempDir Path directory) throws IOException {
+        var login = new Login("root", directory.resolve("password"));
+        for (Charset charset : List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE)) {
+            Files.writeString(login.passwordFile(), "\uFEFF\"p\u00e4ss\" \r\nnote\r\n", charset);
+
+            assertThat(ClientCredentials.readPassword(login)).isEqualTo("\"p\u00e4ss\" ");
+        }
+    }
+
+    @Test
+    void hugePasswordFileIsRefusedWithTheLimit(@TempDir Path directory) throws IOException {
+        var login = new Login("root", directory.resolve("snapshot.db"));
+        try (var sparse = new RandomAccessFile(login.passwordFile().toFile(), "rw")) {
+            sparse.setLength(1 << 30);
+        }
+
+        assertThatThrownBy(() -> ClientCredentials.readPassword(login))
+                .isInstanceOfSatisfying(
+                        IOException.class,
+                        failure ->
+                                assertThat(ClientCredentials.whyUnreadable(login, failure))
+                                        .contains("snapshot.db: it is larger than 4"));
+    }
 
     @Test
     void reportsMissingFile(@TempDir Path directory) {

@@ -1,0 +1,59 @@
+package dev.quorate.app.kit;
+
+import dev.quorate.manager.spec.value.StoreAddressParser;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+
+/// The place of one `# NAME: VALUE` in the text of [KitLines].
+///
+/// @param start the offset of the `#`
+/// @param valueStart the offset after the colon
+/// @param end the offset of the next setting, or the end of the text
+record KitSetting(String name, int start, int valueStart, int end) {
+    static final String FORMAT = "kit-format";
+    static final String CLUSTER = "cluster";
+    static final String FINGERPRINT = "fingerprint";
+    static final String STORE = "store";
+    static final String STORE_CA = "store-ca";
+    static final String BACKUP_RECIPIENT = "backup-recipient";
+    static final String ESCROW_RECIPIENT = "escrow-recipient";
+
+    private static final Set<String> NAMES =
+            Set.of(FORMAT, CLUSTER, FINGERPRINT, STORE, BACKUP_RECIPIENT, ESCROW_RECIPIENT);
+
+    /// A line may have been broken anywhere, also within a name.
+    private static final Pattern LABEL =
+            Pattern.compile("#[\\s\\h]++((?:[a-z0-9-]|\\n\\h*+){1,40}):");
+
+    /// Returns the settings in their order. Other comments of the same form are not settings.
+    static List<KitSetting> findAll(String text) {
+        List<MatchResult> labels =
+                LABEL.matcher(text).results().filter(label -> isKnown(nameOf(label))).toList();
+        var settings = new ArrayList<KitSetting>();
+        for (int i = 0; i < labels.size(); i++) {
+            MatchResult label = labels.get(i);
+            int end = i + 1 < labels.size() ? labels.get(i + 1).start() : text.length();
+            settings.add(new KitSetting(nameOf(label), label.start(), label.end(), end));
+        }
+        return settings;
+    }
+
+    private static String nameOf(MatchResult label) {
+        return Spaces.remove(label.group(1));
+    }
+
+    private static boolean isKnown(String name) {
+        return NAMES.contains(name)
+                || name.startsWith(STORE + "-")
+                || StoreAddressParser.optionKeys().stream()
+                        .anyMatch(key -> name.startsWith(key + "-"));
+    }
+
+    boolean is(String other) {
+        return name.equals(other);
+    }
+}
