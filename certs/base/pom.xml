@@ -19,7 +19,7 @@
             <groupId>com.fasterxml.jackson.core</groupId>
             <artifactId>jackson-annotations</artifactId>
         </dependency>
-        <!-- Decodes text by its byte order mark. -->
+        <!-- Parses YAML, and decodes text by its byte order mark. -->
         <dependency>
             <groupId>org.snakeyaml</groupId>
             <artifactId>snakeyaml-engine</artifactId>

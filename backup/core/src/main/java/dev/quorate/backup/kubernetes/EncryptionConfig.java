@@ -8,21 +8,20 @@ import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.kubernetes.UnreadableValueException.Kind;
 import dev.quorate.backup.repository.ControlPlaneFiles.Version;
+import dev.quorate.io.InvalidYamlException;
+import dev.quorate.io.UserText;
+import dev.quorate.io.YamlInput;
 
 import org.bouncycastle.crypto.engines.XSalsa20Engine;
 import org.bouncycastle.crypto.macs.Poly1305;
 import org.bouncycastle.crypto.params.KeyParameter;
 import org.bouncycastle.crypto.params.ParametersWithIV;
-import org.snakeyaml.engine.v2.api.Load;
-import org.snakeyaml.engine.v2.api.LoadSettings;
-import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -70,10 +69,11 @@ public final class EncryptionConfig {
     /// Reads the file that the API server's `--encryption-provider-config` names.
     public static EncryptionConfig read(Path file) throws IOException {
         try {
-            var text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
-            return new EncryptionConfig(parse(text), PASS_FILE);
+            return new EncryptionConfig(parse(UserText.read(file)), PASS_FILE);
         } catch (NoSuchFileException missing) {
             throw invalid(file, "no such file");
+        } catch (UserText.UnreadableException unreadable) {
+            throw invalid(file, "it " + unreadable.reason());
         } catch (DocumentException malformed) {
             throw invalid(file, String.valueOf(malformed.getMessage()));
         }
@@ -110,12 +110,12 @@ public final class EncryptionConfig {
     private static List<Key> parse(String text) throws DocumentException {
         JsonNode root;
         try {
-            root =
-                    ObjectDecoder.JSON.valueToTree(
-                            new Load(LoadSettings.builder().build()).loadFromString(text));
-        } catch (YamlEngineException | JacksonException malformed) {
-            // The parser's message quotes the input, which contains keys.
-            throw new DocumentException("it is not valid YAML");
+            root = ObjectDecoder.JSON.valueToTree(YamlInput.onlyDocument(text));
+        } catch (InvalidYamlException malformed) {
+            throw new DocumentException(String.valueOf(malformed.getMessage()));
+        } catch (JacksonException _) {
+            // The message may quote the input, which contains keys.
+            throw new DocumentException("it has a key or value that JSON cannot represent");
         }
         if (!root.path("resources").isArray()) {
             throw new DocumentException("it is not an EncryptionConfiguration");

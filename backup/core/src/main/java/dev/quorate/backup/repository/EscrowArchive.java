@@ -8,6 +8,7 @@ import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
+import dev.quorate.io.UserText;
 import dev.quorate.manager.claim.model.ClaimRecord;
 import dev.quorate.manager.json.JsonFormat;
 import dev.quorate.manager.json.JsonRecord;
@@ -143,6 +144,12 @@ public final class EscrowArchive {
     public String text(String name) {
         var entry = entries.get(name);
         return entry == null ? "" : new String(entry.content(), StandardCharsets.UTF_8);
+    }
+
+    /// Returns the text of the spec, which an editor may have saved in another encoding.
+    public String spec() throws IOException {
+        var entry = entries.get(SPEC);
+        return entry == null ? "" : UserText.decode(SPEC, entry.content());
     }
 
     public ClusterRecord record() {

@@ -19,6 +19,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.node.ObjectNode;
 
 import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -274,6 +276,27 @@ class ObjectDecoderTest {
                 .isInstanceOf(OperatorException.class)
                 .hasNoCause()
                 .hasMessageNotContaining("hunter2");
+    }
+
+    @Test
+    void configurationInUtf16IsParsedUpToTheLineOfItsMistake() throws Exception {
+        Path file = directory.resolve("config");
+        Files.writeString(file, "resources:\n- secret: *hunter2", StandardCharsets.UTF_16);
+
+        assertThatThrownBy(() -> EncryptionConfig.read(file))
+                .hasMessageEndingWith(file + ": line 2: invalid YAML: found undefined alias");
+    }
+
+    @Test
+    void snapshotAsConfigurationIsRefusedWithTheLimit() throws Exception {
+        Path file = directory.resolve("snapshot");
+        try (var sparse = new RandomAccessFile(file.toFile(), "rw")) {
+            sparse.setLength(1L << 30);
+        }
+
+        assertThatThrownBy(() -> EncryptionConfig.read(file))
+                .isInstanceOf(OperatorException.class)
+                .hasMessageContaining(file + ": it is larger than 4 MiB");
     }
 
     @ParameterizedTest

@@ -172,6 +172,14 @@ class EscrowTest {
     }
 
     @Test
+    void readsASpecThatAnEditorSavedAsUtf16() throws Exception {
+        String text = Files.readString(stateRoot.specFile());
+        Files.writeString(stateRoot.specFile(), text, StandardCharsets.UTF_16);
+
+        assertThat(EscrowArchive.of(stateRoot).spec()).isEqualTo(text);
+    }
+
+    @Test
     void olderStateDoesNotOverwriteNewerEscrow() throws Exception {
         update(stateRoot);
         var recovered = recover();

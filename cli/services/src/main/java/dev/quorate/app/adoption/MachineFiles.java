@@ -1,5 +1,6 @@
 package dev.quorate.app.adoption;
 
+import dev.quorate.io.UserText;
 import dev.quorate.manager.release.ExternalCommand;
 import dev.quorate.restore.adopted.ServerSettings;
 
@@ -16,8 +17,11 @@ import java.util.Map;
 
 /// The read access to a machine that discovery needs.
 interface MachineFiles {
-    /// Reads a file as UTF-8, and replaces invalid bytes.
+    /// Reads a configuration file with [UserText].
     String read(Path file) throws IOException;
+
+    /// Reads a file in `/proc`, which may contain zero bytes. Replaces bytes that are not UTF-8.
+    String readProc(Path file) throws IOException;
 
     /// Reads the YAML file of etcd's `--config-file`, or that of k3s or RKE2.
     default ServerSettings readConfig(Path file) throws IOException {
@@ -98,6 +102,11 @@ interface MachineFiles {
 
         @Override
         public String read(Path file) throws IOException {
+            return UserText.read(file);
+        }
+
+        @Override
+        public String readProc(Path file) throws IOException {
             return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
         }
 

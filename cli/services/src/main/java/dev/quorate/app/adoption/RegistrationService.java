@@ -10,6 +10,7 @@ import dev.quorate.app.backup.StoreAdmission;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.io.UserText;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -17,7 +18,6 @@ import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.state.ClusterEvent;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -96,7 +96,7 @@ public final class RegistrationService {
         for (Path file : files) {
             AdoptedSpec spec = requireEndpointsAndStore(loader.readAny(file, progress), file);
             RepairOptIn.requirePossible(spec);
-            var read = new SpecFile(spec, SpecDiff.writtenFields(Files.readString(file)));
+            var read = new SpecFile(spec, SpecDiff.writtenFields(UserText.read(file)));
             if (byName.put(spec.name(), read) != null) {
                 throw ErrorCode.USAGE.error(
                         "several specs describe cluster \"%s\"".formatted(spec.name()),

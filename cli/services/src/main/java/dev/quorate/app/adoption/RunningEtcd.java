@@ -43,7 +43,7 @@ record RunningEtcd(MachineFiles files, Path root, long pid, List<String> command
 
     private static Optional<RunningEtcd> read(MachineFiles files, Path root, Path directory) {
         try {
-            var command = strings(files.read(directory.resolve("cmdline")));
+            var command = strings(files.readProc(directory.resolve("cmdline")));
             // `etcd gateway` and `etcd grpc-proxy` are not servers.
             var isServer =
                     command.getFirst().matches("(.*/)?etcd")
@@ -98,15 +98,15 @@ record RunningEtcd(MachineFiles files, Path root, long pid, List<String> command
 
     /// Reads the real user ID. The owner of `/proc/PID` can be root for any process.
     private long uid(Path status) throws IOException {
-        var line = UID.matcher(files.read(status));
+        var line = UID.matcher(files.readProc(status));
         return line.find() ? Long.parseLong(line.group(1)) : Long.MAX_VALUE;
     }
 
     /// Returns the systemd service whose main process this is. A process that was started by hand
     /// can be in the control group of any service.
     Optional<String> unit() throws IOException {
-        if (!files.read(proc("status")).matches("(?s).*\\nPPid:\\s+1\\n.*")
-                || strings(files.read(proc("environ"))).stream()
+        if (!files.readProc(proc("status")).matches("(?s).*\\nPPid:\\s+1\\n.*")
+                || strings(files.readProc(proc("environ"))).stream()
                         .anyMatch(variable ->
                                 variable.matches("SYSTEMD_EXEC_PID=(?!%d$).*".formatted(pid)))) {
             return Optional.empty();
@@ -117,7 +117,7 @@ record RunningEtcd(MachineFiles files, Path root, long pid, List<String> command
     /// Returns the systemd service whose main process has started this process, as k0s does.
     Optional<String> supervisor() {
         try {
-            var parent = PARENT.matcher(files.read(proc("status")));
+            var parent = PARENT.matcher(files.readProc(proc("status")));
             if (!parent.find() || parent.group(1).equals("1")) {
                 return Optional.empty();
             }
@@ -134,7 +134,7 @@ record RunningEtcd(MachineFiles files, Path root, long pid, List<String> command
         if (!files.isVisible(proc("cgroup"))) {
             return Optional.empty();
         }
-        return UNIT.matcher(files.read(proc("cgroup")))
+        return UNIT.matcher(files.readProc(proc("cgroup")))
                 .results()
                 .map(found -> found.group(1))
                 .findFirst();
@@ -155,7 +155,7 @@ record RunningEtcd(MachineFiles files, Path root, long pid, List<String> command
     /// environment. With a configuration file, etcd ignores all other flags and variables.
     ServerSettings settings() throws IOException {
         var variables = new UnitVariables();
-        strings(files.read(proc("environ"))).forEach(variables::assign);
+        strings(files.readProc(proc("environ"))).forEach(variables::assign);
         var settings = ServerSettings.of(variables.ofEtcd(), arguments());
         var file = settings.get("config-file");
         if (file.isEmpty()) {
@@ -227,7 +227,7 @@ record RunningEtcd(MachineFiles files, Path root, long pid, List<String> command
             if (!files.isVisible(file)) {
                 return List.of();
             }
-            return files.read(file)
+            return files.readProc(file)
                     .lines()
                     .map(line -> line.split(" ", -1))
                     .map(fields -> new Mount(fields[2], path(fields[3]), path(fields[4])))

@@ -1,6 +1,7 @@
 package dev.quorate.app.adoption;
 
 import dev.quorate.app.Errors;
+import dev.quorate.io.UserText;
 import dev.quorate.manager.host.ssh.SshConnection;
 
 import java.io.IOException;
@@ -10,6 +11,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -20,6 +22,13 @@ record SshFiles(SshConnection connection) implements MachineFiles {
 
     @Override
     public String read(Path file) throws IOException {
+        // The connection returns text, which would lose the file's encoding.
+        byte[] content = Base64.getMimeDecoder().decode(output("base64 -- \"$1\"", file));
+        return UserText.decode(file.toString(), content);
+    }
+
+    @Override
+    public String readProc(Path file) throws IOException {
         return output("cat -- \"$1\"", file);
     }
 

@@ -1,5 +1,6 @@
 package dev.quorate.app.notify;
 
+import dev.quorate.io.UserText;
 import dev.quorate.manager.spec.codec.DurationRange;
 import dev.quorate.manager.spec.codec.SpecFile;
 import dev.quorate.manager.spec.codec.SpecResult;
@@ -99,7 +100,7 @@ public record DaemonConfig(
     ///
     /// @return empty if the file is a link, or has a layout that cannot be edited by line
     public Optional<String> edited(Path file, DaemonOptions wanted) throws IOException {
-        var text = Files.exists(file) ? Files.readString(file) : "";
+        var text = Files.exists(file) ? UserText.read(file) : "";
         for (var line : wanted.lines()) {
             if (!options.lines().contains(line)) {
                 var old = "(?m)^" + line.split(":", 2)[0] + ":.*\\R?([ -].*\\R?)*";

@@ -405,8 +405,7 @@ public final class ManagerRecovery {
         Escrow.Opened escrow = openEscrow(repository);
         var reader = new SpecReader(directory.store());
         EscrowArchive archive = escrow.signed().archive();
-        ClusterSpec escrowed =
-                reader.readStored("escrow.age", archive.text(EscrowArchive.SPEC)).orThrow();
+        ClusterSpec escrowed = reader.readStored("escrow.age", archive.spec()).orThrow();
         VerifyingKey signer = repository.successions().withPredecessors(escrow.signed().signer());
         TakeoverEvidence stored =
                 request.credible(

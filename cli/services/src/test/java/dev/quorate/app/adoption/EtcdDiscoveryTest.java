@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -277,6 +278,18 @@ class EtcdDiscoveryTest {
 
         assertThat(error).hasMessageContaining(problem);
         assertThat(error.code()).isEqualTo(ErrorCode.DISCOVERY_FAILED);
+    }
+
+    @Test
+    void readsAConfigurationInUtf16() throws Exception {
+        write("/etc/default/etcd", "DAEMON_ARGS=\"--config-file /etc/etcd.yml\"");
+        Files.writeString(
+                file("/etc/etcd.yml"),
+                "listen-client-urls: http://127.0.0.1:4001",
+                StandardCharsets.UTF_16);
+
+        assertThat(discover().spec().endpoints())
+                .containsExactly(URI.create("http://127.0.0.1:4001"));
     }
 
     @Test

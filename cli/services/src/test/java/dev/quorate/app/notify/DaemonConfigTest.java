@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,6 +31,17 @@ class DaemonConfigTest {
     private DaemonConfig read(String text) throws IOException {
         Files.writeString(stateRoot.resolve("daemon.yaml"), text);
         return DaemonConfig.read(stateRoot);
+    }
+
+    @Test
+    void readsAndEditsAFileInUtf16() throws IOException {
+        String text = "labels: {site: eu-1}\n";
+        DaemonConfig clean = read(text);
+        Path file =
+                Files.writeString(stateRoot.resolve("daemon.yaml"), text, StandardCharsets.UTF_16);
+
+        assertThat(DaemonConfig.read(stateRoot)).isEqualTo(clean);
+        assertThat(clean.edited(file, clean.options())).contains(text);
     }
 
     @Test

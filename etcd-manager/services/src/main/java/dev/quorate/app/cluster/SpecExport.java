@@ -3,6 +3,7 @@ package dev.quorate.app.cluster;
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.io.UserText;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecWriter;
 
@@ -14,8 +15,6 @@ import java.util.List;
 
 /// Gives the operator a cluster's spec, in the form that `cluster apply -f` reads.
 public final class SpecExport {
-    private static final long SPEC_BYTES_MAX = 1 << 20;
-
     private SpecExport() {}
 
     public static String yaml(ClusterSpec spec) {
@@ -44,8 +43,10 @@ public final class SpecExport {
     }
 
     private static boolean isSpec(Path file) throws IOException {
-        return Files.isRegularFile(file)
-                && Files.size(file) <= SPEC_BYTES_MAX
-                && Files.readString(file, StandardCharsets.ISO_8859_1).contains("EtcdCluster");
+        try {
+            return Files.isRegularFile(file) && UserText.read(file).contains("EtcdCluster");
+        } catch (UserText.UnreadableException _) {
+            return false;
+        }
     }
 }

@@ -1,17 +1,15 @@
 package dev.quorate.restore.adopted;
 
+import dev.quorate.io.InvalidYamlException;
+import dev.quorate.io.YamlInput;
 import dev.quorate.net.Urls;
 
 import org.jspecify.annotations.Nullable;
-import org.snakeyaml.engine.v2.api.Load;
-import org.snakeyaml.engine.v2.api.LoadSettings;
-import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -120,15 +118,9 @@ public record ServerSettings(Map<String, String> values) {
 
     private static @Nullable Object load(String text, String problem) {
         try {
-            Iterator<Object> documents =
-                    new Load(LoadSettings.builder().setAllowDuplicateKeys(true).build())
-                            .loadAllFromString(text)
-                            .iterator();
-            // etcd and the kubelet read only the first document.
-            return documents.hasNext() ? documents.next() : null;
-        } catch (YamlEngineException _) {
-            // The parser's message quotes the text, which may have a password.
-            throw new IllegalArgumentException(problem);
+            return YamlInput.firstDocument(text);
+        } catch (InvalidYamlException invalid) {
+            throw new IllegalArgumentException("%s (%s)".formatted(problem, invalid.getMessage()));
         }
     }
 

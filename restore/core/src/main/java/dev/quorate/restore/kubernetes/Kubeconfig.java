@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.certs.Tls;
+import dev.quorate.io.UserText;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -108,8 +109,11 @@ public record Kubeconfig(
                         .formatted(
                                 host.contains(":") ? "[" + host + "]" : host,
                                 variables.getOrDefault("KUBERNETES_SERVICE_PORT", "443")),
-                Tls.context(ca, Optional.of(Files.readString(ca)), Optional.empty()),
-                Optional.of(Files.readString(token).strip()),
+                Tls.context(
+                        ca,
+                        Optional.of(KubeconfigReader.pem(UserText.bytes(ca))),
+                        Optional.empty()),
+                Optional.of(UserText.read(token).strip()),
                 1,
                 () -> find(wanted, variables, rights));
     }

@@ -6,6 +6,9 @@ import dev.quorate.Remedy;
 import dev.quorate.ShellText;
 import dev.quorate.Text;
 import dev.quorate.certs.Tls;
+import dev.quorate.io.InvalidYamlException;
+import dev.quorate.io.UserText;
+import dev.quorate.io.YamlInput;
 
 import io.fabric8.kubernetes.api.model.AuthInfo;
 import io.fabric8.kubernetes.api.model.Cluster;
@@ -18,27 +21,26 @@ import io.fabric8.kubernetes.api.model.NamedContext;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 
 import org.jspecify.annotations.Nullable;
-import org.snakeyaml.engine.v2.api.Load;
-import org.snakeyaml.engine.v2.api.LoadSettings;
-import org.snakeyaml.engine.v2.schema.CoreSchema;
 
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 import java.io.IOException;
 import java.net.URI;
+import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /// Reads kubeconfig files with fabric8, and resolves one context. As in kubectl, the first file
@@ -47,13 +49,19 @@ import java.util.stream.Collectors;
 /// fabric8's own resolution falls back to another context if the requested one is missing, and logs
 /// the output of a failed credential plugin (ADR 5).
 final class KubeconfigReader {
-    private static final JsonMapper JSON = new JsonMapper();
+    private static final JsonMapper JSON =
+            new JsonMapper(
+                    JsonFactory.builder()
+                            .streamReadConstraints(
+                                    StreamReadConstraints.builder()
+                                            .maxNestingDepth(YamlInput.DEPTH_MAX)
+                                            .build())
+                            .build());
     private static final KubernetesSerialization YAML = new KubernetesSerialization();
 
-    /// Replaces a parser's message, which quotes the input and thus credentials.
-    private static final String MALFORMED = "it contains invalid YAML, base64 or URLs";
+    /// A field in the path that ends an error of fabric8's conversion.
+    private static final Pattern FIELD = Pattern.compile("api\\.model\\.\\w+\\[\"([\\w-]+)\"]");
 
-    private static final int ALIASES_MAX = 1000;
     private static final List<String> BOOLEANS =
             List.of("insecure-skip-tls-verify", "disable-compression", "provideClusterInfo");
 
@@ -65,18 +73,41 @@ final class KubeconfigReader {
 
     /// @param file defines the section; relative paths start in its directory
     private record Section<T>(T settings, Path file) {
-        /// Returns a setting that is either embedded in base64 or in a file of its own.
-        Optional<String> content(@Nullable String embedded, @Nullable String path)
+        /// Returns PEM that is either embedded in base64 or in a file of its own.
+        Optional<String> pem(String setting, @Nullable String embedded, @Nullable String path)
                 throws IOException {
-            if (isSet(embedded)) {
-                return Optional.of(
-                        new String(
-                                Base64.getMimeDecoder().decode(embedded), StandardCharsets.UTF_8));
+            try {
+                if (isSet(embedded)) {
+                    return Optional.of(
+                            KubeconfigReader.pem(decode(setting + "-data", orEmpty(embedded))));
+                }
+                if (isSet(path)) {
+                    return Optional.of(
+                            KubeconfigReader.pem(UserText.bytes(file.resolveSibling(path))));
+                }
+                return Optional.empty();
+            } catch (UserText.UnreadableException unreadable) {
+                throw invalid(file, setting + " " + unreadable.getMessage());
             }
-            if (isSet(path)) {
-                return Optional.of(Files.readString(file.resolveSibling(path)));
+        }
+
+        private byte[] decode(String setting, String base64) {
+            try {
+                return Base64.getMimeDecoder().decode(base64);
+            } catch (IllegalArgumentException _) {
+                throw invalid(file, setting + " is not valid base64");
             }
-            return Optional.empty();
+        }
+
+        Optional<String> tokenFile(@Nullable String path) throws IOException {
+            if (!isSet(path)) {
+                return Optional.empty();
+            }
+            try {
+                return Optional.of(UserText.read(file.resolveSibling(path)));
+            } catch (UserText.UnreadableException unreadable) {
+                throw invalid(file, "tokenFile " + unreadable.getMessage());
+            }
         }
 
         void refuse(String setting, boolean used) {
@@ -116,35 +147,73 @@ final class KubeconfigReader {
         try {
             return resolve(context);
         } catch (JacksonException | IllegalArgumentException _) {
-            throw invalidMerge(MALFORMED);
+            // The message may quote credentials.
+            throw invalidMerge(
+                    "the context \"%s\" has an invalid value; the cause is unknown"
+                            .formatted(context));
         }
     }
 
     private void merge(Path file) throws IOException {
-        var text = Files.readString(file);
-        try {
-            Config config =
-                    Objects.requireNonNullElseGet(
-                            YAML.convertValue(document(text), Config.class), Config::new);
-            for (NamedContext named : orEmpty(config.getContexts())) {
-                Context context = Objects.requireNonNullElseGet(named.getContext(), Context::new);
-                contexts.putIfAbsent(named.getName(), new Section<>(context, file));
-            }
-            for (NamedCluster named : orEmpty(config.getClusters())) {
-                Cluster cluster = Objects.requireNonNullElseGet(named.getCluster(), Cluster::new);
-                clusters.putIfAbsent(named.getName(), new Section<>(cluster, file));
-            }
-            for (NamedAuthInfo named : orEmpty(config.getUsers())) {
-                AuthInfo user = Objects.requireNonNullElseGet(named.getUser(), AuthInfo::new);
-                users.putIfAbsent(named.getName(), new Section<>(user, file));
-            }
-            if (currentContext.isEmpty()) {
-                currentContext = orEmpty(config.getCurrentContext());
-            }
-        } catch (RuntimeException _) {
-            // Both parsers and the conversion throw unchecked exceptions.
-            throw invalid(file, MALFORMED);
+        Config config = parse(file);
+        for (NamedContext named : entries(config.getContexts())) {
+            Context context = Objects.requireNonNullElseGet(named.getContext(), Context::new);
+            contexts.putIfAbsent(named.getName(), new Section<>(context, file));
         }
+        for (NamedCluster named : entries(config.getClusters())) {
+            Cluster cluster = Objects.requireNonNullElseGet(named.getCluster(), Cluster::new);
+            clusters.putIfAbsent(named.getName(), new Section<>(cluster, file));
+        }
+        for (NamedAuthInfo named : entries(config.getUsers())) {
+            AuthInfo user = Objects.requireNonNullElseGet(named.getUser(), AuthInfo::new);
+            users.putIfAbsent(named.getName(), new Section<>(user, file));
+        }
+        if (currentContext.isEmpty()) {
+            currentContext = orEmpty(config.getCurrentContext());
+        }
+    }
+
+    /// Skips list items that consist of a hyphen only.
+    private static <T> List<T> entries(@Nullable List<T> list) {
+        return orEmpty(list).stream().filter(Objects::nonNull).toList();
+    }
+
+    private static Config parse(Path file) throws IOException {
+        Object document;
+        try {
+            document = document(UserText.read(file));
+        } catch (UserText.UnreadableException unreadable) {
+            throw invalid(file, "it " + unreadable.reason());
+        } catch (InvalidYamlException malformed) {
+            throw invalid(file, String.valueOf(malformed.getMessage()));
+        }
+        if (document == null) {
+            return new Config();
+        }
+        if (!(document instanceof Map)) {
+            throw invalid(file, "it is not a YAML mapping");
+        }
+        try {
+            return YAML.convertValue(document, Config.class);
+        } catch (RuntimeException mismatch) {
+            throw invalid(file, mismatchedField(mismatch) + " has a value of the wrong type");
+        }
+    }
+
+    /// Returns the path of a field, such as `users.user.token`. The rest of the message may quote
+    /// credentials.
+    private static String mismatchedField(RuntimeException mismatch) {
+        String path =
+                FIELD.matcher(String.valueOf(mismatch.getMessage()))
+                        .results()
+                        .map(field -> field.group(1))
+                        .collect(Collectors.joining("."));
+        return path.isEmpty() ? "a setting" : path;
+    }
+
+    /// Keeps each byte, because PEM must mean what it means to kubectl.
+    static String pem(byte[] content) {
+        return new String(content, StandardCharsets.ISO_8859_1);
     }
 
     /// Parses JSON, or the first YAML document. fabric8 would take flow-style YAML for JSON.
@@ -152,14 +221,7 @@ final class KubeconfigReader {
         try {
             return JSON.readValue(text, Object.class);
         } catch (JacksonException _) {
-            var settings =
-                    LoadSettings.builder()
-                            .setSchema(new CoreSchema())
-                            .setAllowDuplicateKeys(true)
-                            .setMaxAliasesForCollections(ALIASES_MAX)
-                            .build();
-            Iterator<Object> documents = new Load(settings).loadAllFromString(text).iterator();
-            return documents.hasNext() ? withBooleans("", documents.next()) : null;
+            return withBooleans("", YamlInput.kubeconfig(text));
         }
     }
 
@@ -181,6 +243,9 @@ final class KubeconfigReader {
     }
 
     private Kubeconfig resolve(String contextName) throws IOException, InterruptedException {
+        if (contextName.isEmpty() && !contexts.containsKey("")) {
+            throw invalidMerge("it sets no current-context");
+        }
         Context context = named(contexts, "context", contextName).settings();
         var clusterName = orEmpty(context.getCluster());
         Section<Cluster> cluster = named(clusters, "cluster", clusterName);
@@ -188,7 +253,8 @@ final class KubeconfigReader {
         refuseUnsupported(cluster, user);
         String server = server(cluster);
         Optional<String> cas =
-                cluster.content(
+                cluster.pem(
+                        "certificate-authority",
                         cluster.settings().getCertificateAuthorityData(),
                         cluster.settings().getCertificateAuthority());
         Credentials credentials = credentials(user);
@@ -231,7 +297,14 @@ final class KubeconfigReader {
         if (!server.startsWith("https://")) {
             throw invalid(cluster.file(), "the server must be an https:// URL");
         }
-        if (URI.create(server).getHost() == null) {
+        URI url;
+        try {
+            url = new URI(server);
+        } catch (URISyntaxException malformed) {
+            throw invalid(
+                    cluster.file(), "the server is not a valid URL: " + malformed.getReason());
+        }
+        if (url.getHost() == null) {
             throw invalid(
                     cluster.file(),
                     "Java's HTTP client rejects the server's host name, as it does any with an"
@@ -272,12 +345,17 @@ final class KubeconfigReader {
 
     private static Credentials storedCredentials(Section<AuthInfo> user) throws IOException {
         AuthInfo settings = user.settings();
-        String key = user.content(settings.getClientKeyData(), settings.getClientKey()).orElse("");
+        String key =
+                user.pem("client-key", settings.getClientKeyData(), settings.getClientKey())
+                        .orElse("");
         Optional<String> certificate =
-                user.content(settings.getClientCertificateData(), settings.getClientCertificate());
+                user.pem(
+                        "client-certificate",
+                        settings.getClientCertificateData(),
+                        settings.getClientCertificate());
         // The file comes first, as in kubectl (client-go, `transport/round_trippers.go`).
         Optional<String> token =
-                user.content(null, settings.getTokenFile()).or(() -> ifSet(settings.getToken()));
+                user.tokenFile(settings.getTokenFile()).or(() -> ifSet(settings.getToken()));
         return new Credentials(certificate.map(pem -> pem + "\n" + key), token.map(String::strip));
     }
 
@@ -329,6 +407,9 @@ final class KubeconfigReader {
                                 .formatted(program, process.exitValue()));
             }
             return JSON.readTree(printed).path("status");
+        } catch (JacksonException _) {
+            // The message may quote credentials.
+            throw invalid(file, "credential plugin %s printed invalid JSON".formatted(program));
         }
     }
 

@@ -47,11 +47,18 @@ class ServerSettingsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"ETCD_DATA_DIR=/a", "- data-dir: /a", "data-dir: ["})
+    @ValueSource(strings = {"ETCD_DATA_DIR=/a", "- data-dir: /a"})
     void refusesAConfigurationThatIsNoMapping(String text) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> ServerSettings.ofYaml(text, "is invalid"))
                 .withMessage("is invalid");
+    }
+
+    @Test
+    void namesTheLineOfInvalidYaml() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> ServerSettings.ofYaml("a: b\nc: [secret", "is invalid"))
+                .withMessage("is invalid (line 2: invalid YAML: expected ',' or ']')");
     }
 
     @Test

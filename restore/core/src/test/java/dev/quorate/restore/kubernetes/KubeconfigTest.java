@@ -13,6 +13,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.io.RandomAccessFile;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -83,10 +85,17 @@ current-context: ignored
             delimiter = '|',
             textBlock =
                     """
-                    https://a | token: [secret-token           | invalid YAML
+                    https://a | token: [secret-token           | line 4: invalid YAML
                     https://a | token: secret-token and more   | the bearer token contains invalid characters
                     https://a | token: secret-token, as: admin | as is not supported
-                    https://a | token: [secret-token]          | invalid YAML
+                    https://a | token: [secret-token]          | users.user.token has a value of the wrong type
+                    https://a | token: *secret-token           | line 4: invalid YAML: found undefined alias
+                    https://a | token:\u00A0secret-token      | line 4: no-break space
+                    https://a | client-key-data: A             | client-key-data is not valid base64
+                    https://a | tokenFile: /                   | tokenFile / is a directory
+                    https://a | client-key: /                  | client-key / is a directory
+                    https://a | exec: {command: echo, args: [secret-token]} | plugin echo printed invalid JSON
+                    https://a b | token: secret-token          | the server is not a valid URL
                     https://a | username: secret-token         | username is not supported
                     https://a | auth-provider: {name: oidc}    | auth-provider is not supported
                     https://a | exec: {command: "false"}       | credential plugin false exited with code 1
@@ -103,6 +112,46 @@ current-context: ignored
 
         assertThat(error).hasMessageContaining(cause).hasMessageNotContaining(TOKEN).hasNoCause();
         assertThat(error.failure().exitCode()).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+    void readsFilesWithAByteOrderMark(String encoding) throws Exception {
+        var charset = Charset.forName(encoding);
+        Files.writeString(directory.resolve("token"), "\uFEFF" + TOKEN + "\r\n", charset);
+        read(SERVER, "tokenFile: token");
+        Path file = directory.resolve("config");
+        Files.writeString(file, "\uFEFF" + Files.readString(file), charset);
+
+        assertThat(find(Optional.empty(), file.toString()).token()).contains(TOKEN);
+    }
+
+    @Test
+    void saysThatThereIsNoCurrentContext() {
+        assertThatThrownBy(() -> find(Optional.empty(), write("empty", "")))
+                .hasMessageEndingWith("it sets no current-context");
+    }
+
+    @Test
+    void namesTheLimitOnSize() throws Exception {
+        String file = write("snapshot", "");
+        try (var sparse = new RandomAccessFile(file, "rw")) {
+            sparse.setLength(1L << 30);
+        }
+
+        assertThatThrownBy(() -> find(Optional.empty(), file))
+                .isInstanceOf(OperatorException.class)
+                .hasMessageContaining(file + ": it is larger than 4 MiB");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 100_000})
+    void namesTheLimitOnNesting(int depth) throws Exception {
+        String file = write("deep", "{\"a\": ".repeat(depth) + "1" + "}".repeat(depth));
+
+        assertThatThrownBy(() -> find(Optional.empty(), file))
+                .isInstanceOf(OperatorException.class)
+                .hasMessageContaining(file + ": line 1: nested more than 64 levels deep");
     }
 
     @Test

@@ -3,9 +3,7 @@ package dev.quorate.restore.kubernetes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.backup.kubernetes.ResourceKey;
-
-import org.snakeyaml.engine.v2.api.Load;
-import org.snakeyaml.engine.v2.api.LoadSettings;
+import dev.quorate.io.YamlInput;
 
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
@@ -26,8 +24,7 @@ final class TestObjects {
 
     /// Parses the fields of a YAML flow mapping.
     static ObjectNode yaml(String fields) {
-        return JSON.valueToTree(
-                new Load(LoadSettings.builder().build()).loadFromString("{" + fields + "}"));
+        return JSON.valueToTree(YamlInput.onlyDocument("{" + fields + "}"));
     }
 
     /// Returns the stored value of an object that has only metadata.

@@ -1,11 +1,11 @@
 package dev.quorate.nodes.kubeadm;
 
+import dev.quorate.io.InvalidYamlException;
+import dev.quorate.io.YamlInput;
+
 import org.snakeyaml.engine.v2.api.Dump;
 import org.snakeyaml.engine.v2.api.DumpSettings;
-import org.snakeyaml.engine.v2.api.Load;
-import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.common.FlowStyle;
-import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -91,9 +91,9 @@ final class EncryptionKeys {
 
     private static JsonNode parse(String text) {
         try {
-            return JSON.valueToTree(new Load(LoadSettings.builder().build()).loadFromString(text));
-        } catch (YamlEngineException | IllegalArgumentException _) {
-            // No API server has used this text. The parser's message would quote keys.
+            return JSON.valueToTree(YamlInput.onlyDocument(text));
+        } catch (InvalidYamlException | IllegalArgumentException _) {
+            // No API server has used this text.
             return JSON.missingNode();
         }
     }

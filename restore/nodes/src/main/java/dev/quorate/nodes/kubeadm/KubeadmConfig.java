@@ -6,10 +6,8 @@ import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.backup.repository.NodeFiles;
 import dev.quorate.certs.Tls;
-
-import org.snakeyaml.engine.v2.api.Load;
-import org.snakeyaml.engine.v2.api.LoadSettings;
-import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+import dev.quorate.io.InvalidYamlException;
+import dev.quorate.io.YamlInput;
 
 import tools.jackson.core.json.JsonWriteFeature;
 import tools.jackson.databind.json.JsonMapper;
@@ -385,8 +383,7 @@ public final class KubeadmConfig {
         var fields = new LinkedHashMap<String, Object>();
         try {
             String text = saved.text(KUBELET_SETTINGS).orElse("");
-            if (new Load(LoadSettings.builder().build()).loadFromString(text)
-                    instanceof Map<?, ?> settings) {
+            if (YamlInput.onlyDocument(text) instanceof Map<?, ?> settings) {
                 settings.forEach((key, value) -> {
                     // kubeadm writes each unset duration as 0s.
                     if (key instanceof String name
@@ -398,8 +395,10 @@ public final class KubeadmConfig {
                     }
                 });
             }
-        } catch (YamlEngineException _) {
-            // Reported below. The parser's message would quote the file.
+        } catch (InvalidYamlException invalid) {
+            throw unusable(
+                    KUBELET_SETTINGS,
+                    "is no KubeletConfiguration (%s)".formatted(invalid.getMessage()));
         }
         if (!"KubeletConfiguration".equals(fields.get("kind"))) {
             throw unusable(KUBELET_SETTINGS, "is missing, or is no KubeletConfiguration");

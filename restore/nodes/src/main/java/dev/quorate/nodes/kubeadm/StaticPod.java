@@ -1,11 +1,10 @@
 package dev.quorate.nodes.kubeadm;
 
+import dev.quorate.io.InvalidYamlException;
+import dev.quorate.io.YamlInput;
 import dev.quorate.restore.adopted.ServerSettings;
 
 import org.jspecify.annotations.Nullable;
-import org.snakeyaml.engine.v2.api.Load;
-import org.snakeyaml.engine.v2.api.LoadSettings;
-import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,14 +19,11 @@ record StaticPod(Map<?, ?> fields) {
     /// document.
     static Optional<StaticPod> parse(String text) {
         try {
-            var settings = LoadSettings.builder().setAllowDuplicateKeys(true).build();
-            var documents = new Load(settings).loadAllFromString(text).iterator();
-            return documents.hasNext()
-                            && documents.next() instanceof Map<?, ?> fields
+            return YamlInput.firstDocument(text) instanceof Map<?, ?> fields
                             && "Pod".equals(fields.get("kind"))
                     ? Optional.of(new StaticPod(fields))
                     : Optional.empty();
-        } catch (YamlEngineException _) {
+        } catch (InvalidYamlException _) {
             return Optional.empty();
         }
     }

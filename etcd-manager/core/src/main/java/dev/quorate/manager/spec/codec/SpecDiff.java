@@ -240,13 +240,15 @@ public final class SpecDiff {
                 .removeIf(field ->
                         field.getValue().isEmpty()
                                 || (field.getKey().endsWith(".enabled")
-                                        && !field.getValue().equals("false")));
+                                        && !field.getValue().equalsIgnoreCase("false")));
         return fields.keySet();
     }
 
     private static Map<String, String> fields(String yaml) {
         var fields = new LinkedHashMap<String, String>();
-        flatten("", YamlDocument.read(yaml, new ProblemCollector("")).orElseThrow(), fields);
+        var ignored = new ProblemCollector("");
+        var document = (YamlNode.Mapping) YamlDocument.read(yaml, ignored).orElseThrow();
+        flatten("", CronZones.split(document, ignored), fields);
         fields.keySet().removeIf(name -> !name.startsWith(".spec."));
         var result = new LinkedHashMap<String, String>();
         fields.forEach((name, value) -> result.put(name.substring(".spec.".length()), value));

@@ -183,8 +183,8 @@ public final class SpecReader {
         if (mapping.isEmpty() && problems.isEmpty()) {
             refuseRoot(problems, "contains no spec");
         }
-        return mapping.map(node ->
-                        source.map(from -> InheritedSettings.addTo(node, from)).orElse(node))
+        return mapping.map(node -> CronZones.split(node, problems))
+                .map(node -> source.map(from -> InheritedSettings.addTo(node, from)).orElse(node))
                 .flatMap(node ->
                         new SpecFormat(origin, knownFlags, current.flatMap(SpecFormat::managedPart))
                                 .decode(node, problems, defaultStore, local));

@@ -1,5 +1,7 @@
 package dev.quorate.manager.spec.yaml;
 
+import dev.quorate.io.InvalidYamlException;
+import dev.quorate.io.YamlInput;
 import dev.quorate.manager.spec.value.Excerpt;
 import dev.quorate.manager.spec.yaml.YamlNode.Entry;
 import dev.quorate.manager.spec.yaml.YamlNode.Mapping;
@@ -7,8 +9,6 @@ import dev.quorate.manager.spec.yaml.YamlNode.Rejected;
 import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
 import dev.quorate.manager.spec.yaml.YamlNode.Sequence;
 
-import org.snakeyaml.engine.v2.api.LoadSettings;
-import org.snakeyaml.engine.v2.api.lowlevel.Parse;
 import org.snakeyaml.engine.v2.events.AliasEvent;
 import org.snakeyaml.engine.v2.events.CollectionStartEvent;
 import org.snakeyaml.engine.v2.events.DocumentStartEvent;
@@ -27,20 +27,13 @@ import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
 
-/// Parses YAML into a tree. It rejects tags, anchors, aliases, merge keys, duplicate keys and
-/// excessive size or depth, none of which a spec needs.
+/// Parses YAML into a tree. It rejects tags, anchors, aliases, merge keys and duplicate keys, none
+/// of which a spec needs.
 ///
 /// Only parser events are read, so no objects are constructed and no aliases are expanded.
 public final class YamlDocument {
-    /// A specification needs five levels.
-    private static final int DEPTH_MAX = 16;
-
-    /// A spec with 64 hosts and 200 flags has fewer than 2,000 nodes.
-    private static final int NODES_MAX = 10_000;
-
     private final ProblemCollector problems;
     private final Iterator<Event> events;
-    private int nodes;
 
     private YamlDocument(ProblemCollector problems, Iterator<Event> events) {
         this.problems = problems;
@@ -50,11 +43,8 @@ public final class YamlDocument {
     /// Returns the root of the single document, or empty if there is none or a syntax problem was
     /// reported.
     public static Optional<YamlNode> read(String text, ProblemCollector problems) {
-        // With its small default buffer, the parser copies a long word repeatedly.
-        var settings = LoadSettings.builder().setBufferSize(text.length() + 1).build();
-        var events = new Parse(settings).parseString(text).iterator();
         try {
-            return new YamlDocument(problems, events).root();
+            return new YamlDocument(problems, YamlInput.events(text)).root();
         } catch (MarkedYamlEngineException e) {
             var reason = e.getProblem().strip().replaceAll("[\\p{Cntrl}]", "?");
             problems.add(
@@ -65,12 +55,12 @@ public final class YamlDocument {
                         + " that contain a colon or start with *, such as IPv6 addresses and cron"
                         + " expressions");
             return Optional.empty();
-        } catch (TooLargeException e) {
+        } catch (InvalidYamlException e) {
             problems.add(
-                    e.position,
+                    new Position(e.line(), e.column()),
                     "",
-                    String.valueOf(e.getMessage()),
-                    "check that this is the right file");
+                    e.reason(),
+                    "correct it, or check that this is the right file");
             return Optional.empty();
         }
     }
@@ -88,30 +78,21 @@ public final class YamlDocument {
                 return root;
             }
             if (event instanceof NodeEvent) {
-                root = Optional.of(node(event, 1));
+                root = Optional.of(node(event));
             }
         }
         return root;
     }
 
-    private YamlNode node(Event event, int depth) {
-        if (depth > DEPTH_MAX) {
-            throw new TooLargeException(
-                    at(event), "nested more than %d levels deep".formatted(DEPTH_MAX));
-        }
-        nodes++;
-        if (nodes > NODES_MAX) {
-            throw new TooLargeException(
-                    at(event), "contains more than %d keys and values".formatted(NODES_MAX));
-        }
+    private YamlNode node(Event event) {
         var refused = refuseProperties(event);
         YamlNode node =
                 switch (event) {
                     case ScalarEvent scalar ->
                             new Scalar(at(event), scalar.getValue(), scalar.isPlain());
-                    case MappingStartEvent start -> mapping(at(start), depth);
+                    case MappingStartEvent start -> mapping(at(start));
                     case AliasEvent alias -> new Rejected(at(alias));
-                    default -> sequence(at(event), depth);
+                    default -> sequence(at(event));
                 };
         return refused ? new Rejected(at(event)) : node;
     }
@@ -143,14 +124,14 @@ public final class YamlDocument {
         return anchored || tag.isPresent();
     }
 
-    private Mapping mapping(Position at, int depth) {
+    private Mapping mapping(Position at) {
         var entries = new ArrayList<Entry>();
         var lines = new HashMap<String, Integer>();
         for (var event = events.next();
                 !(event instanceof MappingEndEvent);
                 event = events.next()) {
-            var key = node(event, depth + 1);
-            var value = node(events.next(), depth + 1);
+            var key = node(event);
+            var value = node(events.next());
             if (key instanceof Scalar name && isNew(name, lines)) {
                 entries.add(new Entry(name, value));
             } else if (key instanceof Mapping || key instanceof Sequence) {
@@ -181,12 +162,12 @@ public final class YamlDocument {
         return earlier == null;
     }
 
-    private Sequence sequence(Position at, int depth) {
+    private Sequence sequence(Position at) {
         var items = new ArrayList<YamlNode>();
         for (var event = events.next();
                 !(event instanceof SequenceEndEvent);
                 event = events.next()) {
-            items.add(node(event, depth + 1));
+            items.add(node(event));
         }
         return new Sequence(at, items);
     }
@@ -197,14 +178,5 @@ public final class YamlDocument {
 
     private static Position at(Mark mark) {
         return new Position(mark.getLine() + 1, mark.getColumn() + 1);
-    }
-
-    private static final class TooLargeException extends RuntimeException {
-        private final transient Position position;
-
-        TooLargeException(Position position, String message) {
-            super(message);
-            this.position = position;
-        }
     }
 }

@@ -15,6 +15,9 @@ public sealed interface YamlNode {
     record Scalar(Position at, String text, boolean plain) implements YamlNode {
         private static final Pattern NULL = Pattern.compile("|~|null|Null|NULL");
 
+        /// Every version of YAML reads these as booleans. Templates in Python print `True`.
+        private static final Pattern BOOLEAN = Pattern.compile("true|True|TRUE|false|False|FALSE");
+
         /// Matches text that some YAML 1.1 or 1.2 parser reads as a boolean, number, date or null.
         private static final Pattern AMBIGUOUS =
                 Pattern.compile(
@@ -40,10 +43,10 @@ public sealed interface YamlNode {
 
         /// @throws IllegalArgumentException unless the scalar is an unquoted `true` or `false`
         public boolean asBoolean() {
-            if (!plain || !(text.equals("true") || text.equals("false"))) {
+            if (!plain || !BOOLEAN.matcher(text).matches()) {
                 throw new IllegalArgumentException(Excerpt.of(text) + " is not a boolean");
             }
-            return text.equals("true");
+            return Boolean.parseBoolean(text);
         }
 
         /// Returns true if the text is read back as the same string when written without quotes.

@@ -27,18 +27,18 @@ class HostileTextTest {
                                 .mapToObj(i -> "a%d: &a%d [%s]\n".formatted(i, i, laughs(i)))
                                 .collect(Collectors.joining()),
                         "anchors (&) and aliases (*) are not supported"),
-                new Hostile("nested brackets", "[".repeat(10_000), "nested more than 16 levels"),
-                new Hostile("nested braces", "{a: ".repeat(10_000), "nested more than 16 levels"),
-                new Hostile("nested dashes", "- ".repeat(10_000), "nested more than 16 levels"),
-                new Hostile("nested keys", "? ".repeat(10_000), "nested more than 16 levels"),
-                new Hostile("a mebibyte of brackets", filled("["), "nested more than 16 levels"),
+                new Hostile("nested brackets", "[".repeat(10_000), "nested more than 64 levels"),
+                new Hostile("nested braces", "{a: ".repeat(10_000), "nested more than 64 levels"),
+                new Hostile("nested dashes", "- ".repeat(10_000), "nested more than 64 levels"),
+                new Hostile("nested keys", "? ".repeat(10_000), "nested more than 64 levels"),
+                new Hostile("a mebibyte of brackets", filled("["), "nested more than 64 levels"),
                 new Hostile(
                         "a mebibyte of items",
                         filled("-\n"),
-                        "contains more than 10000 keys and values"),
+                        "contains more than 100000 keys and values"),
                 new Hostile("a mebibyte of one word", filled("x"), "is a single value"),
                 new Hostile("thousands of keys", keys(4_000), "k0: unknown key"),
-                new Hostile("a mebibyte of keys", keys(100_000), "contains more than 10000"),
+                new Hostile("a mebibyte of keys", keys(100_000), "contains more than 100000"),
                 new Hostile("a mebibyte of tags", "a: [" + filled("!t x,"), "the tag"),
                 new Hostile("a mebibyte of tabs", filled("\t\n"), "tab in indentation"),
                 new Hostile("a mebibyte of quotes", filled("'"), "is a single value"),
@@ -84,7 +84,7 @@ class HostileTextTest {
     }
 
     private static String filled(String unit) {
-        return unit.repeat((SpecFile.BYTES_MAX - 2_000) / unit.length());
+        return unit.repeat(((1 << 20) - 2_000) / unit.length());
     }
 
     private static String keys(int count) {

@@ -24,6 +24,9 @@ import java.nio.file.attribute.PosixFilePermissions;
 
 /// Tests files that are unreadable or are not specs.
 class SpecFileTest {
+    private static final String NOT_TEXT =
+            ": is not text in UTF-8, or in UTF-16 with a byte order mark: ";
+
     @TempDir private Path directory;
     private Path file;
 
@@ -78,19 +81,38 @@ class SpecFileTest {
                 .startsWith(file + ":57:1: multiple YAML documents are not supported;");
     }
 
-    @Test
-    void refusesAByteOrderMark() throws IOException {
-        Files.writeString(file, '\uFEFF' + SpecText.good().text());
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-8", "UTF-16BE", "UTF-16LE"})
+    void readsAFileWithAByteOrderMark(String encoding) throws IOException {
+        Files.writeString(file, '\uFEFF' + SpecText.good().text(), Charset.forName(encoding));
 
-        assertThat(problem(file)).startsWith(file + ":1:1: starts with a byte order mark;");
+        assertThat(read(file)).isEqualTo(new SpecResult.Valid(SpecText.good().spec()));
+        assertThat(new SpecReader(SpecText.DEFAULT_STORE).readStored(file)).isEqualTo(read(file));
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"UTF-16", "UTF-16BE", "UTF-16LE", "UTF-32"})
-    void rejectsUtf16AndUtf32(String encoding) throws IOException {
+    @ValueSource(strings = {"UTF-16BE", "UTF-16LE"})
+    void rejectsUtf16WithoutAMark(String encoding) throws IOException {
         Files.writeString(file, SpecText.good().text(), Charset.forName(encoding));
 
-        assertThat(problem(file)).startsWith(file + ":1:1: is UTF-16 or UTF-32, not UTF-8;");
+        assertThat(problem(file)).startsWith(file + NOT_TEXT + "line 1 has a zero byte;");
+    }
+
+    @Test
+    void readsBooleansWithCapitals() {
+        SpecText capitals = SpecText.good().with("local: true", "local: True");
+
+        assertThat(capitals.spec()).isEqualTo(SpecText.good().spec());
+        assertThat(SpecDiff.writtenFields("spec: {backup: {archive: {enabled: FALSE}}}"))
+                .containsExactly("backup.archive.enabled");
+    }
+
+    @Test
+    void namesANoBreakSpaceAfterAKey() throws IOException {
+        Files.writeString(file, SpecText.good().with("members: 3", "members:\u00A03").text());
+
+        assertThat(problem(file))
+                .startsWith(file + ":7:11: no-break space (U+00A0) instead of a plain space;");
     }
 
     @Test
@@ -100,14 +122,14 @@ class SpecFileTest {
         bytes[10] = (byte) 0xF6;
         Files.write(file, bytes);
 
-        assertThat(problem(file)).startsWith(file + ":2:5: byte 10 (0xF6) is not valid UTF-8;");
+        assertThat(problem(file)).startsWith(file + NOT_TEXT + "line 2 has a byte of another");
     }
 
     @Test
     void refusesATruncatedCharacterAtTheEnd() throws IOException {
         Files.write(file, new byte[] {'a', ':', ' ', (byte) 0xC3});
 
-        assertThat(problem(file)).startsWith(file + ":1:4: byte 3 (0xC3) is not valid UTF-8;");
+        assertThat(problem(file)).startsWith(file + NOT_TEXT + "line 1 has a byte of another");
     }
 
     @Test
@@ -119,8 +141,8 @@ class SpecFileTest {
         assertThat(problem(file))
                 .isEqualTo(
                         file
-                                + ": is larger than 1 MiB; check that this is the right file; a"
-                                + " spec is usually a few KiB");
+                                + ": is larger than 4 MiB, the limit for a text file; check that"
+                                + " this is the right file, and save it as UTF-8");
     }
 
     @Test
