@@ -135,7 +135,8 @@ final class KitParser {
         String text = Spaces.remove(DISABLED_IDENTITY.matcher(lines.text()).replaceAll(""));
         var byRecipient = new LinkedHashMap<String, String>();
         boolean hasDamagedKey = false;
-        for (String key : IDENTITY.matcher(text).results().map(MatchResult::group).toList()) {
+        for (String key :
+                IDENTITY.matcher(text).results().map(MatchResult::group).distinct().toList()) {
             try {
                 byRecipient.put(RecoveryKit.Keys.recipient(key), key);
             } catch (IllegalArgumentException _) {

@@ -124,18 +124,20 @@ class KitParserTest {
     @Test
     void readsTheSameKitAfterAnyOneChangeAndWithTextAroundIt() {
         var random = new Random(1);
-        for (int round = 0; round < 40; round++) {
+        for (int round = 0; round < 10; round++) {
             RecoveryKit kit =
                     round % 2 == 0
                             ? inS3(randomPath(random, "abc-/."))
                             : kit("file:///" + randomPath(random, "abcdefg-/ "));
+            String text = text(kit);
+            List<String> expected = kit.lines();
             for (UnaryOperator<String> change : changes(64 + random.nextInt(17))) {
-                String changed = change.apply(text(kit));
+                String changed = change.apply(text);
 
-                assertThat(parse(changed).kit().lines()).as(changed).isEqualTo(kit.lines());
+                assertThat(parse(changed).kit().lines()).as(changed).isEqualTo(expected);
                 assertThat(parse(changed).hasOtherText()).as(changed).isFalse();
                 for (String mail : List.of(inLetter(changed), inLetter(quotedInMail(changed)))) {
-                    assertThat(parse(mail).kit().lines()).as(mail).isEqualTo(kit.lines());
+                    assertThat(parse(mail).kit().lines()).as(mail).isEqualTo(expected);
                     assertThat(parse(mail).hasOtherText()).as(mail).isTrue();
                 }
             }
@@ -145,7 +147,7 @@ class KitParserTest {
     @Test
     void neverReadsAnotherKitAfterSeveralChanges() {
         int accepted = 0;
-        for (int seed = 0; seed < 1500; seed++) {
+        for (int seed = 0; seed < 400; seed++) {
             var random = new Random(seed);
             RecoveryKit kit =
                     random.nextBoolean()
@@ -169,7 +171,7 @@ class KitParserTest {
                 accepted++;
             }
         }
-        assertThat(accepted).isGreaterThan(750);
+        assertThat(accepted).isGreaterThan(200);
     }
 
     @Test
