@@ -9,7 +9,6 @@ import dev.quorate.Text;
 import dev.quorate.certs.HandshakeProbe;
 import dev.quorate.certs.HandshakeResult;
 import dev.quorate.certs.Tls;
-import dev.quorate.io.UserText;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
@@ -79,23 +78,14 @@ final class TlsDiagnosis {
 
     private static void requirePassword(AdoptedAccess.Login login) {
         requireReadable("the password file", login.passwordFile());
-        Path file = login.passwordFile();
         try {
-            // An empty file works while authentication is disabled.
-            if (ClientCredentials.readPassword(login).isEmpty() && !UserText.read(file).isBlank()) {
-                throw unusablePassword(
-                        "the first line of the password file %s is empty".formatted(file));
-            }
+            var _ = ClientCredentials.readPassword(login);
         } catch (IOException e) {
-            throw unusablePassword(ClientCredentials.whyUnreadable(login, e));
+            throw badInput(
+                    ErrorCode.CREDENTIALS_INVALID,
+                    ClientCredentials.whyUnreadable(login, e),
+                    Remedy.check("use a text file whose first line is the password"));
         }
-    }
-
-    private static OperatorException unusablePassword(String problem) {
-        return badInput(
-                ErrorCode.CREDENTIALS_INVALID,
-                problem,
-                Remedy.check("use a text file whose first line is the password"));
     }
 
     private static void requireReadable(String what, Path file) {

@@ -64,6 +64,19 @@ public record ClientCredentials(
         return UserText.read(login.passwordFile()).lines().findFirst().orElse("");
     }
 
+    /// Returns a clause about a rejected password that an editor does not show, or an empty string.
+    /// Such a password is valid, so it is tried as it is.
+    static String hintAfterRejection(Login login, String password) {
+        if (password.isEmpty()) {
+            return "; line 1 of %s is empty".formatted(login.passwordFile());
+        }
+        if (!password.equals(password.strip())) {
+            return "; line 1 of %s begins or ends with a space, which counts as part of the password"
+                    .formatted(login.passwordFile());
+        }
+        return "";
+    }
+
     /// Describes a failure of [#readPassword].
     public static String whyUnreadable(Login login, IOException failure) {
         String cause =

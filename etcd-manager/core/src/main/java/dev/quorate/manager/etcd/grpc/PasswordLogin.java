@@ -194,7 +194,12 @@ final class PasswordLogin implements ClientInterceptor {
             if (text.contains("authentication failed")) {
                 var status =
                         Status.PERMISSION_DENIED.withDescription(
-                                "cannot log in as user %s: %s".formatted(as.user(), text));
+                                "cannot log in as user %s: %s%s"
+                                        .formatted(
+                                                as.user(),
+                                                text,
+                                                ClientCredentials.hintAfterRejection(
+                                                        as, password)));
                 var until = Deadline.after(BACKOFF.toNanos(), TimeUnit.NANOSECONDS);
                 rejection = new Rejection(password.hashCode(), status, until);
                 throw status.asException();

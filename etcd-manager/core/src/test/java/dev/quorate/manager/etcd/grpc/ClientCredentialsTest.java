@@ -52,6 +52,18 @@ class ClientCredentialsTest {
     }
 
     @Test
+    void namesInvisibleCausesOfARejectedPassword() {
+        var login = new Login("root", Path.of("/etc/password"));
+
+        assertThat(ClientCredentials.hintAfterRejection(login, "open sesame")).isEmpty();
+        assertThat(ClientCredentials.hintAfterRejection(login, ""))
+                .contains("line 1 of /etc/password is empty");
+        assertThat(ClientCredentials.hintAfterRejection(login, "sesame "))
+                .contains("line 1 of /etc/password begins or ends with a space")
+                .doesNotContain("sesame");
+    }
+
+    @Test
     void reportsMissingFile(@TempDir Path directory) {
         var tls = ClientCredentials.mutualTls(directory.resolve("ca.pem"), directory, directory);
 
