@@ -9,7 +9,6 @@ import dev.quorate.cli.option.DiskReserveOption;
 import dev.quorate.cli.option.QuietOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.QuietOutput;
-import dev.quorate.daemon.DaemonLog;
 import dev.quorate.http.HttpRoute;
 import dev.quorate.io.DiskReserve;
 
@@ -186,10 +185,10 @@ public final class Main {
     /// Must be called before any logger is created.
     public static void useSimpleLogger() {
         System.setProperty("slf4j.internal.verbosity", "WARN");
-        for (String logger : DaemonLog.SILENCED) {
-            System.setProperty("org.slf4j.simpleLogger.log." + logger, "off");
-        }
-        // Without a handler, gRPC prints no stack trace for each name that does not resolve.
+        // No library logs to the terminal. Quorate reports each failed call itself.
+        System.setProperty("org.slf4j.simpleLogger.defaultLogLevel", "off");
+        System.setProperty("org.slf4j.simpleLogger.log.dev.quorate", "info");
+        // This leaves java.util.logging without a handler, and System.Logger writes there too.
         System.setProperty("java.util.logging.config.file", "/dev/null");
         System.setProperty("slf4j.provider", "org.slf4j.simple.SimpleServiceProvider");
     }

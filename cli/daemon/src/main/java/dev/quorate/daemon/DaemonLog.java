@@ -21,11 +21,14 @@ import java.util.List;
 
 /// Sends the daemon's log to standard error, and limits libraries to warnings.
 public final class DaemonLog {
-    /// The loggers of libraries that no process may use. Quorate reports each failed call itself.
-    public static final List<String> SILENCED =
+    /// The loggers of libraries that the daemon does not use. Quorate reports each failed call
+    /// itself.
+    private static final List<String> SILENCED =
             List.of(
                     // Quotes a proxy variable, with its password, if it cannot parse it.
                     "software.amazon.awssdk.utils.internal.proxy",
+                    // Warns about sections of ~/.aws/config that only the AWS CLI uses.
+                    "software.amazon.awssdk.profiles",
                     // These log every failed request, whose URL may have a SAS.
                     "com.azure",
                     "com.microsoft.aad",

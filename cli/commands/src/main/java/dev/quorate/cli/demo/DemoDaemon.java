@@ -28,7 +28,6 @@ final class DemoDaemon implements AutoCloseable {
         var terminal = shell.terminal();
         // The demo prints its own summary instead of the daemon's log.
         System.setProperty("org.slf4j.simpleLogger.log.dev.quorate", "error");
-        System.setProperty("org.slf4j.simpleLogger.log.org.quartz", "error");
         var services = shell.services().forDaemon();
 
         ClusterReconciler.Binaries binaries =
