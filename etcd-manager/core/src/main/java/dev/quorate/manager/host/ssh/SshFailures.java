@@ -5,16 +5,20 @@ import static dev.quorate.ShellText.singleQuoted;
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
+import dev.quorate.io.UserText;
 import dev.quorate.manager.spec.SshTarget;
 
 import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -39,6 +43,15 @@ record SshFailures(SshTarget target, boolean local, String host, Remedy trust, P
                     "UNKNOWN port 65535|_exchange_identification|banner exchange|stdio forwarding"
                             + " failed");
 
+    private static final Pattern SKIPPED_KEY =
+            Pattern.compile("Load key \"(?<key>.+)\": .+|sign_and_send_pubkey: .+");
+
+    /// These lines have a cause, and ssh follows them with a line that has none.
+    private static final Pattern CAUSE_BEFORE_LAST =
+            Pattern.compile(
+                    "Received disconnect from |_exchange_identification: |Bad configuration"
+                            + " option");
+
     private static final String UNVERIFIED = "Host key verification failed";
 
     private static final Pattern CONNECT =
@@ -58,7 +71,7 @@ record SshFailures(SshTarget target, boolean local, String host, Remedy trust, P
 
     /// @param log the standard error of an ssh that exited before the script started
     IOException notStarted(String log) {
-        var reason = lastLine(log);
+        var reason = lastWords(log);
         // sudo may print warnings before its reason, and hints after it.
         for (String line : messages(afterLogin(log))) {
             Optional<SudoRefusal> refusal = SudoRefusal.in(line);
@@ -73,12 +86,7 @@ record SshFailures(SshTarget target, boolean local, String host, Remedy trust, P
             return hostKey(log);
         }
         if (reason.contains("Permission denied (") || reason.contains("authentication failures")) {
-            var key = target.identityFile().filter(file -> !Files.isReadable(file));
-            return failure(
-                    ErrorCode.SSH_LOGIN_FAILED,
-                    key.map("cannot read the SSH key %s"::formatted).orElse(reason),
-                    Remedy.shell("%s true".formatted(login()))
-                            .comment("must work without a prompt; check the SSH user and key"));
+            return loginFailed(log, reason);
         }
         if (isSilentBehindJumpHost(log)) {
             Optional<String> ofProxy = proxyError(log);
@@ -104,6 +112,50 @@ record SshFailures(SshTarget target, boolean local, String host, Remedy trust, P
                         : ErrorCode.SSH_FAILED,
                 reason,
                 Remedy.shell("%s true".formatted(login())));
+    }
+
+    /// ssh skips a key that it cannot load, and its last line then blames the server.
+    private SshException loginFailed(String log, String verdict) {
+        Remedy test =
+                Remedy.shell("%s true".formatted(login()))
+                        .comment("must work without a prompt; check the SSH user and key");
+        Optional<Path> unreadable = target.identityFile().filter(file -> !Files.isReadable(file));
+        if (unreadable.isPresent()) {
+            return failure(
+                    ErrorCode.SSH_LOGIN_FAILED,
+                    "cannot read the SSH key " + unreadable.get(),
+                    test);
+        }
+        var reasons = new ArrayList<String>();
+        Remedy repair = Remedy.NONE;
+        for (String line : messages(log.lines()).stream().distinct().toList()) {
+            Matcher skipped = SKIPPED_KEY.matcher(line);
+            if (!skipped.matches()) {
+                continue;
+            }
+            String key = skipped.group("key");
+            if (key != null && line.endsWith("bad permissions")) {
+                reasons.add(line + " (other users have access to the file)");
+                repair = repair.then(Remedy.shell("chmod 600").with(key));
+            } else if (key != null && lacksLastLineBreak(key)) {
+                reasons.add(line + " (the file lacks its last line break)");
+                repair = repair.then(Remedy.shell("echo >>").with(key));
+            } else {
+                reasons.add(line);
+            }
+        }
+        reasons.add(verdict);
+        return failure(ErrorCode.SSH_LOGIN_FAILED, String.join("; ", reasons), repair.then(test));
+    }
+
+    private static boolean lacksLastLineBreak(String key) {
+        try {
+            Path file = Path.of(key);
+            return Files.isRegularFile(file)
+                    && UserText.read(file).endsWith("-----END OPENSSH PRIVATE KEY-----");
+        } catch (IOException | InvalidPathException _) {
+            return false;
+        }
     }
 
     private SshException sudoFailed(String reason, String advice) {
@@ -276,9 +328,16 @@ record SshFailures(SshTarget target, boolean local, String host, Remedy trust, P
                 + target.host();
     }
 
-    private static String lastLine(String log) {
+    private static String lastWords(String log) {
         List<String> messages = messages(log.lines());
-        return messages.isEmpty() ? "the command exited without a message" : messages.getLast();
+        if (messages.isEmpty()) {
+            return "the command exited without a message";
+        }
+        String before = messages.size() > 1 ? messages.get(messages.size() - 2) : "";
+        if (CAUSE_BEFORE_LAST.matcher(before).find()) {
+            return before + "; " + messages.getLast();
+        }
+        return messages.getLast();
     }
 
     private static List<String> messages(Stream<String> log) {

@@ -9,11 +9,13 @@ import dev.quorate.Remedy;
 import dev.quorate.manager.spec.SshTarget;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.net.ConnectException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -125,5 +127,47 @@ class SshFailuresTest {
 
         assertThat(error.code()).isEqualTo(ErrorCode.SSH_SUDO_FAILED);
         assertThat(error.remedy().text()).contains("sudo -n true").doesNotContain("password");
+    }
+
+    private static OperatorException afterSkipping(Path key, String reason) {
+        return failure(
+                false,
+                "Load key \"%s\": %s\r\nops@h1: Permission denied (publickey).\r\n"
+                        .formatted(key, reason));
+    }
+
+    @Test
+    void keepsTheReasonWhySshSkippedAKey(@TempDir Path directory) throws IOException {
+        String text = "-----END OPENSSH PRIVATE KEY-----";
+        Path cut = Files.writeString(directory.resolve("cut"), text);
+        Path whole = Files.writeString(directory.resolve("whole"), text + "\n");
+
+        OperatorException open = afterSkipping(whole, "bad permissions");
+        assertThat(open.problem()).contains(whole + "\": bad permissions", "Permission denied");
+        assertThat(open.remedy().text()).contains("chmod 600 " + whole);
+
+        OperatorException unended = afterSkipping(cut, "error in libcrypto");
+        assertThat(unended.problem()).contains("error in libcrypto", "last line break");
+        assertThat(unended.remedy().text()).contains("echo >> " + cut);
+
+        assertThat(afterSkipping(whole, "invalid format").problem())
+                .contains("invalid format")
+                .doesNotContain("line break");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "Too many authentication failures, SSH_LOGIN_FAILED",
+        "Closed for maintenance, SSH_FAILED"
+    })
+    void keepsTheServersReasonForADisconnect(String reason, ErrorCode code) {
+        OperatorException error =
+                failure(
+                        false,
+                        "Received disconnect from h1 port 22:2: %s\nDisconnected from h1 port 22"
+                                .formatted(reason));
+
+        assertThat(error.code()).isEqualTo(code);
+        assertThat(error.problem()).contains(reason);
     }
 }
