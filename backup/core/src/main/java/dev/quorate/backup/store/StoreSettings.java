@@ -1,5 +1,8 @@
 package dev.quorate.backup.store;
 
+import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -33,7 +36,13 @@ public record StoreSettings(
         Optional<SavedVariables> saved) {
     /// The variables that `daemon install` has saved. A store must not pass them to a child
     /// process.
-    public record SavedVariables(Path file, Map<String, String> values) {
+    ///
+    /// @param flaw names a line of the file that does not do what it seems to do
+    public record SavedVariables(Path file, Map<String, String> values, Optional<String> flaw) {
+        public SavedVariables(Path file, Map<String, String> values) {
+            this(file, values, Optional.empty());
+        }
+
         @Override
         public String toString() {
             return "SavedVariables[%s]".formatted(file);
@@ -58,6 +67,15 @@ public record StoreSettings(
         if (partBytes < PART_BYTES_MIN || partsInFlight < 1 || attempts < 1) {
             throw new IllegalArgumentException("store settings out of range");
         }
+    }
+
+    /// Adds the flaw of the saved variables to a failed login, which it may have caused.
+    public OperatorException explainLogin(OperatorException failed) {
+        if (saved.isEmpty() || saved.get().flaw().isEmpty()) {
+            return failed;
+        }
+        return failed.withProblem(failed.problem() + "; " + saved.get().flaw().get())
+                .withRemedy(Remedy.check("correct " + saved.get().file()).or(failed.remedy()));
     }
 
     /// Returns a copy whose errors refer to the spec of this cluster instead of flags.

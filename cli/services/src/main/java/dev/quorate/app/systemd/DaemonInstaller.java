@@ -26,6 +26,7 @@ import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.backup.store.StoreProvider;
 import dev.quorate.backup.store.StoreSettings.SavedVariables;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.io.UserText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.release.ExternalCommand;
@@ -304,10 +305,7 @@ public final class DaemonInstaller {
     /// Keeps wrong credentials from replacing those that work. Each store that the new variables
     /// may affect is tried with the file as it would be written.
     private void tryNewCredentials(Plan plan) throws IOException {
-        var merged =
-                new SavedVariables(
-                        plan.credentialsFile(),
-                        UnitFiles.variables(credentials(plan).lines().toList()));
+        SavedVariables merged = CredentialsFile.parse(plan.credentialsFile(), credentials(plan));
         StoreOpener asDaemon =
                 (address, settings) -> stores.open(address, settings.withSaved(merged));
         for (String name : plan.clusters()) {
@@ -343,8 +341,8 @@ public final class DaemonInstaller {
     /// Returns the new text of the credentials file.
     private String credentials(Plan plan) throws IOException {
         Path file = plan.credentialsFile();
-        return UnitFiles.credentials(
-                Files.exists(file) ? Files.readAllLines(file) : List.of(), valuesOf(plan));
+        return CredentialsFile.with(
+                file, Files.exists(file) ? UserText.read(file) : "", valuesOf(plan));
     }
 
     private static OperatorException refusal(Failure failure, String cause, Remedy remedy) {

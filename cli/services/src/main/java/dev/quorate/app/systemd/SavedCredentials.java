@@ -58,7 +58,7 @@ public final class SavedCredentials implements StoreOpener {
             return machine.environment();
         }
         try {
-            return UnitFiles.variables(Files.readAllLines(UnitFiles.CREDENTIALS));
+            return CredentialsFile.read(UnitFiles.CREDENTIALS).values();
         } catch (NoSuchFileException _) {
             return Map.of();
         } catch (IOException _) {
@@ -88,13 +88,15 @@ public final class SavedCredentials implements StoreOpener {
             return Optional.empty();
         }
         try {
-            Map<String, String> saved = UnitFiles.variables(Files.readAllLines(file));
+            SavedVariables saved = CredentialsFile.read(file);
             // The daemon itself has them all.
-            boolean loaded = System.getenv().entrySet().containsAll(saved.entrySet());
-            if (loaded || !isDaemonsStore(address, settings)) {
+            boolean loaded = System.getenv().entrySet().containsAll(saved.values().entrySet());
+            if ((loaded && saved.flaw().isEmpty()) || !isDaemonsStore(address, settings)) {
                 return Optional.empty();
             }
-            return Optional.of(new SavedVariables(file, saved));
+            // The daemon keeps its other variables, and learns only why a login may fail.
+            return Optional.of(
+                    loaded ? new SavedVariables(file, System.getenv(), saved.flaw()) : saved);
         } catch (IOException | OperatorException _) {
             // A store must stay readable without a usable state. It reports missing credentials.
             return Optional.empty();

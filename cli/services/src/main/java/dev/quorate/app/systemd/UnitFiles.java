@@ -3,26 +3,20 @@ package dev.quorate.app.systemd;
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
-import dev.quorate.backup.repository.Stores;
-import dev.quorate.backup.store.StoreProvider;
 import dev.quorate.manager.release.Machine;
 
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
-/// Generates the text of the daemon's unit and of its credentials file.
+/// Generates the text of the daemon's unit.
 final class UnitFiles {
     static final Path UNIT = Machine.DAEMON_UNIT;
     static final Path CREDENTIALS = Path.of("/etc/quorate/store.env");
-
-    private static final Pattern ASSIGNMENT = Pattern.compile("(\\w+)=([\"']?)(.*)\\2");
 
     private UnitFiles() {}
 
@@ -116,53 +110,11 @@ final class UnitFiles {
                 : '"' + text.replaceAll("[\\\\\"]", "\\\\$0").replace("%", "%%") + '"';
     }
 
-    /// Adds variables to the lines of a credentials file, in a form that systemd and a shell both
-    /// read. This removes the variables that the new credentials replace, such as the old key's
-    /// session token. `HTTPS_PROXY` also replaces `https_proxy`, which would take precedence.
-    static String credentials(List<String> existing, Map<String, String> variables) {
-        variables.forEach((name, value) -> requireOneLine(value, name));
-        var replaced = new HashSet<String>();
-        for (StoreProvider provider : Stores.plugIns()) {
-            replaced.addAll(provider.replacedVariables(variables(existing), variables));
-        }
-        var kept =
-                existing.stream()
-                        .filter(line ->
-                                variables.keySet().stream()
-                                        .noneMatch(line.split("=", 2)[0]::equalsIgnoreCase))
-                        .filter(line -> !replaced.contains(line.split("=", 2)[0]));
-        var added =
-                variables.entrySet().stream()
-                        .map(each ->
-                                "%s=\"%s\""
-                                        .formatted(
-                                                each.getKey(),
-                                                each.getValue()
-                                                        .replaceAll("[\\\\\"$`]", "\\\\$0")));
-        return Stream.concat(kept, added).collect(Collectors.joining("\n", "", "\n"));
-    }
-
-    private static void requireOneLine(String value, String name) {
+    static void requireOneLine(String value, String name) {
         if (value.chars().anyMatch(Character::isISOControl)) {
             throw ErrorCode.USAGE.error(
                     "cannot install the daemon: %s contains a control character".formatted(name),
                     Remedy.check("correct the value, then run the same command again"));
         }
-    }
-
-    /// Returns the variables in the lines of a credentials file. An operator may have added lines
-    /// with single quotes or none.
-    static Map<String, String> variables(List<String> credentials) {
-        var variables = new TreeMap<String, String>();
-        for (String line : credentials) {
-            Matcher assignment = ASSIGNMENT.matcher(line.strip());
-            if (assignment.matches()) {
-                String value = assignment.group(3);
-                boolean literal = assignment.group(2).equals("'");
-                variables.put(
-                        assignment.group(1), literal ? value : value.replaceAll("\\\\(.)", "$1"));
-            }
-        }
-        return variables;
     }
 }

@@ -17,11 +17,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -41,7 +41,8 @@ class SavedCredentialsTest {
         clusters = new TestState(directory.resolve("state")).services().clusters();
         file =
                 Files.writeString(
-                        directory.resolve("store.env"), UnitFiles.credentials(List.of(), SAVED));
+                        directory.resolve("store.env"),
+                        CredentialsFile.with(UnitFiles.CREDENTIALS, "", SAVED));
         clusters.registry()
                 .register(
                         spec("prod", "s3://first/etcd", "s3://second"),
@@ -128,8 +129,21 @@ class SavedCredentialsTest {
     }
 
     @Test
-    void readsLinesThatAnOperatorHasAdded() {
-        assertThat(UnitFiles.variables(List.of("# comment", "A=plain", " B='a\\b'", "C=\"\"")))
-                .isEqualTo(Map.of("A", "plain", "B", "a\\b", "C", ""));
+    void carryTheFlawOfAFileThatSystemdIgnores() throws IOException {
+        Files.writeString(file, "AWS_ACCESS_KEY_ID=saved\n", StandardCharsets.UTF_16);
+        var opened = new ArrayList<StoreSettings>();
+        StoreOpener recording =
+                (_, used) -> {
+                    opened.add(used);
+                    return Stores.open(new StoreAddress.Directory(directory));
+                };
+
+        new SavedCredentials(recording, clusters, () -> true, file)
+                .open(StoreAddress.parse("s3://second"), StoreSettings.DEFAULT)
+                .close();
+
+        StoreSettings.SavedVariables saved = opened.getFirst().saved().orElseThrow();
+        assertThat(saved.values()).isEqualTo(System.getenv());
+        assertThat(saved.flaw().orElseThrow()).contains("systemd ignores " + file, "UTF-16");
     }
 }

@@ -21,19 +21,7 @@ public final class UnitVariables {
             Pattern.compile(
                     "(RUNTIME|STATE|CACHE|LOGS|CONFIGURATION|CREDENTIALS)_DIRECTORY|HOME|USER|LOGNAME");
 
-    private static final String QUOTED = "\"(?:\\\\.|[^\"\\\\])*+\"|'[^']*+'";
-
-    /// A line of an environment file with its continuation lines. A quote counts only at the start
-    /// of the value, or after another quoted part.
-    private static final Pattern ASSIGNMENT =
-            Pattern.compile(
-                    "(?sm)^[ \\t]*+(?<name>[^#;=\\n][^=\\n]*+)=[ \\t]*+"
-                            + ("(?<quoted>(?:(?:" + QUOTED + ")[ \\t]*+)*+)")
-                            + "(?<rest>(?:\\\\.|[^\\n])*+)");
-
-    private static final Pattern QUOTED_PART = Pattern.compile("(?s)" + QUOTED);
-    private static final Pattern CONTINUED_COMMENT =
-            Pattern.compile("(?m)^[ \\t]*[#;].*\\\\\\n\\z");
+    private static final String QUOTED = EnvironmentFile.QUOTED;
     private static final Pattern WORD = Pattern.compile("(?s)(?:" + QUOTED + "|\\\\.|\\S)++");
     private static final Pattern WORD_PART = Pattern.compile("(?s)" + QUOTED + "|\\\\.");
     private static final Pattern REFERENCE = Pattern.compile("\\$\\$|\\$\\{(\\w+)}");
@@ -63,39 +51,18 @@ public final class UnitVariables {
         unknown.put(name, reason);
     }
 
-    /// Reads an environment file. Versions of systemd disagree about a backslash in quotes or at
-    /// the end of a comment (`parse_env_file_internal`), so such a value is unknown.
-    public void readFile(String file) {
-        String text = file.replace("\r\n", "\n");
-        Matcher line = ASSIGNMENT.matcher(text);
-        while (line.find()) {
-            String name = line.group("name").strip();
-            String quoted = line.group("quoted");
-            String rest = line.group("rest");
-            if (CONTINUED_COMMENT.matcher(text).region(0, line.start()).find()) {
-                setUnknown(name, "follows a comment that ends with a backslash");
-            } else if (rest.startsWith("\"") || rest.startsWith("'")) {
+    /// Reads an environment file. A value on which versions of systemd disagree is unknown.
+    public void readFile(String text) {
+        for (EnvironmentFile.Entry entry : EnvironmentFile.parse(text)) {
+            if (entry.has(EnvironmentFile.Flaw.OPEN_QUOTE)) {
                 throw new IllegalArgumentException(
                         "has an environment file with a quote that is not closed");
-            } else if (QUOTED_PART.matcher(quoted).results().anyMatch(UnitVariables::isAmbiguous)) {
-                setUnknown(name, "has a backslash that versions of systemd read differently");
-            } else {
-                var value = new StringBuilder();
-                QUOTED_PART
-                        .matcher(quoted)
-                        .results()
-                        .forEach(part -> value.append(unescaped(inner(part.group()))));
-                set(name, value + unescaped(rest.stripTrailing()));
+            }
+            if (entry.assigns()) {
+                set(entry.name(), entry.value());
+                entry.flaw().ifPresent(flaw -> setUnknown(entry.name(), flaw.reason()));
             }
         }
-    }
-
-    private static boolean isAmbiguous(MatchResult quoted) {
-        String text = quoted.group();
-        if (text.startsWith("\"")) {
-            text = text.replaceAll("\\\\[\"\\\\$`\\n]", "");
-        }
-        return text.contains("\\");
     }
 
     public Optional<String> get(String name) {

@@ -16,7 +16,7 @@ import java.util.Map;
 class UnitVariablesTest {
     private final UnitVariables variables = new UnitVariables();
 
-    /// systemd 239 and 257 give a service these values.
+    /// systemd gives a service these values.
     static List<Arguments> files() {
         return List.of(
                 arguments("A=\"--name \\\"a\\\" --data-dir /x\"", "--name \"a\" --data-dir /x"),
@@ -24,6 +24,9 @@ class UnitVariablesTest {
                 arguments("A=\"a\" 'b' c \"d\"", "abc \"d\""),
                 arguments("A=\"/x\" # note", "/x# note"),
                 arguments("A=a,\\\nb", "a,b"),
+                arguments("A = a\\ \r\nB=b", "a "),
+                arguments("A=a\\\r\nb", "a"),
+                arguments("B=b\rA=a\r", "a"),
                 arguments("A='one\n# two\nA=three'", "one\n# two\nA=three"),
                 arguments("B=it's\nA=x\nC=it's", "x"),
                 arguments("A=x\n; A=y\nexport A=z\n", "x"));

@@ -8,6 +8,7 @@ import dev.quorate.backup.repository.NodeFiles;
 import dev.quorate.certs.Tls;
 import dev.quorate.io.InvalidYamlException;
 import dev.quorate.io.YamlInput;
+import dev.quorate.restore.adopted.EnvironmentFile;
 
 import tools.jackson.core.json.JsonWriteFeature;
 import tools.jackson.databind.json.JsonMapper;
@@ -355,9 +356,10 @@ public final class KubeadmConfig {
     }
 
     private List<String> kubeletFlags() {
-        return Pattern.compile("--([\\w-]+=[^\\s\"]*)")
-                .matcher(saved.text(KUBELET_FLAGS).orElse(""))
-                .results()
+        Pattern flags = Pattern.compile("--([\\w-]+=[^\\s\"]*)");
+        return EnvironmentFile.parse(saved.text(KUBELET_FLAGS).orElse("")).stream()
+                .filter(EnvironmentFile.Entry::assigns)
+                .flatMap(entry -> flags.matcher(entry.value()).results())
                 .map(flag -> flag.group(1))
                 .toList();
     }

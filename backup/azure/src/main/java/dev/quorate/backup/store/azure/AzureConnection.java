@@ -99,7 +99,7 @@ record AzureConnection(
         String source =
                 variables
                         .sourceFor(address.account())
-                        .orElseThrow(() -> own.noCredentials(address));
+                        .orElseThrow(() -> settings.explainLogin(own.noCredentials(address)));
         return new AzureConnection(
                 address,
                 variables,

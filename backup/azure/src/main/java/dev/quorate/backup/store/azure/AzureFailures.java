@@ -207,7 +207,10 @@ record AzureFailures(
                 ErrorCode.STORE_FAILED,
                 "%s returned %s for the request to %s %s/%s"
                         .formatted(server(), answer, request.verb, address().container(), blob),
-                checkAddress());
+                Remedy.check(
+                                "the cause is unknown: look up the server's answer in Azure's"
+                                        + " documentation")
+                        .or(checkAddress()));
     }
 
     /// @param advice has a placeholder for the credentials
