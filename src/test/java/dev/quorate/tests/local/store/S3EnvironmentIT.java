@@ -130,6 +130,28 @@ class S3EnvironmentIT {
                                 .contains("Credential=" + StsServer.ROLE_KEY, "role-token"));
     }
 
+    /// The SDK's own parser rejects this file.
+    @Test
+    void readsProfilesAsTheAwsCliDoes() throws Exception {
+        profiles(
+                """
+                [plugins]
+                endpoint = awscli_plugin_endpoint
+                [default]
+                  AWS_ACCESS_KEY_ID: AKIATYPED
+                  AWS_SECRET_ACCESS_KEY: typed-secret
+                  endpoint_url = http://localhost:%d
+                  s3 =
+                    addressing_style = path
+                """
+                        .formatted(server.endpoint().getPort()));
+
+        CommandRun run = run("AWS_PROFILE=default", "backup list --store s3://backups/empty");
+
+        run.expect(0);
+        assertThat(run.err()).doesNotContain("plugins");
+    }
+
     @Test
     void namedProfileTakesPrecedenceOverVariables() throws Exception {
         profiles(

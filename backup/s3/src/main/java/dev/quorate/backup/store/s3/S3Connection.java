@@ -29,7 +29,6 @@ import software.amazon.awssdk.http.apache5.Apache5HttpClient;
 import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
-import software.amazon.awssdk.regions.providers.AwsRegionProvider;
 import software.amazon.awssdk.regions.providers.DefaultAwsRegionProviderChain;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
@@ -75,7 +74,7 @@ final class S3Connection implements AutoCloseable {
     private final Lazy<AwsCredentialsProvider> credentials;
 
     S3Connection(S3Address address, StoreSettings store) {
-        var own = new S3Settings(address, store, System.getenv(), profiles());
+        var own = new S3Settings(address, store, System.getenv(), AwsProfiles.own());
         Optional<SavedVariables> saved = store.saved().filter(variables -> needs(own, variables));
         this.settings = saved.map(variables -> with(own, variables)).orElse(own);
         this.routes = new ProxyRoutes(settings.variables());
@@ -107,38 +106,21 @@ final class S3Connection implements AutoCloseable {
 
     /// Replaces all variables, so that the connection is that of the daemon.
     private static S3Settings with(S3Settings own, SavedVariables saved) {
-        ProfileFile.Aggregator profiles = ProfileFile.aggregator();
-        profileFile(saved, "AWS_SHARED_CREDENTIALS_FILE", ProfileFile.Type.CREDENTIALS)
-                .ifPresent(profiles::addFile);
-        profileFile(saved, "AWS_CONFIG_FILE", ProfileFile.Type.CONFIGURATION)
-                .ifPresent(profiles::addFile);
+        ProfileFile named =
+                AwsProfiles.read(
+                        profileFile(saved, "AWS_SHARED_CREDENTIALS_FILE"),
+                        profileFile(saved, "AWS_CONFIG_FILE"));
         return new S3Settings(
                 own.address(),
                 own.store(),
                 saved.values(),
-                profiles.addFile(own.profiles()).build());
+                ProfileFile.aggregator().addFile(named).addFile(own.profiles()).build());
     }
 
-    private static Optional<ProfileFile> profileFile(
-            SavedVariables saved, String variable, ProfileFile.Type type) {
+    private static Optional<Path> profileFile(SavedVariables saved, String variable) {
         return Optional.ofNullable(saved.values().get(variable))
                 .map(Path::of)
-                .filter(Files::isReadable)
-                .map(file -> ProfileFile.builder().content(file).type(type).build());
-    }
-
-    static ProfileFile profiles() {
-        try {
-            return ProfileFile.defaultProfileFile();
-        } catch (RuntimeException e) {
-            throw ErrorCode.CONFIG_INVALID.error(
-                    "cannot read the AWS profiles: " + e.getMessage(),
-                    "Nothing was read or written.",
-                    Remedy.check(
-                            "correct ~/.aws/config and ~/.aws/credentials, or the files in"
-                                    + " AWS_CONFIG_FILE and AWS_SHARED_CREDENTIALS_FILE"),
-                    e);
-        }
+                .flatMap(AwsProfiles::ifReadable);
     }
 
     S3Failures failures() {
@@ -167,7 +149,7 @@ final class S3Connection implements AutoCloseable {
                 S3Client.builder()
                         .region(region)
                         .credentialsProvider(this::resolveCredentials)
-                        .forcePathStyle(options.pathStyle())
+                        .forcePathStyle(settings.pathStyle())
                         // Many servers reject the chunk framing of trailing checksums, or store it
                         // as data.
                         .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
@@ -256,7 +238,8 @@ final class S3Connection implements AutoCloseable {
             // retry would save the next request on that connection, so each request gets a new one.
             builder.putHeader("Connection", "close");
         }
-        return builder.defaultProfileName(settings.profile())
+        return builder.defaultProfileFile(settings.profiles())
+                .defaultProfileName(settings.profile())
                 .apiCallAttemptTimeout(settings.store().attemptTimeout())
                 .apiCallTimeout(settings.store().callTimeout())
                 .retryStrategy(
@@ -311,7 +294,7 @@ final class S3Connection implements AutoCloseable {
         return settings.region()
                 .map(region -> Region.of(region.value()))
                 .or(() -> settings.endpoint().map(_ -> Region.US_EAST_1))
-                .or(() -> found(new DefaultAwsRegionProviderChain()))
+                .or(() -> instanceRegion(settings))
                 .orElseThrow(() ->
                         ErrorCode.CONFIG_INVALID.error(
                                 "cannot determine the region of %s".formatted(settings.address()),
@@ -321,9 +304,14 @@ final class S3Connection implements AutoCloseable {
                                                 .formatted(settings.regionOrigin()))));
     }
 
-    static Optional<Region> found(AwsRegionProvider provider) {
+    /// Returns the region of the EC2 instance.
+    static Optional<Region> instanceRegion(S3Settings settings) {
         try {
-            return Optional.ofNullable(provider.getRegion());
+            return Optional.ofNullable(
+                    DefaultAwsRegionProviderChain.builder()
+                            .profileFile(settings::profiles)
+                            .build()
+                            .getRegion());
         } catch (SdkClientException _) {
             return Optional.empty();
         }

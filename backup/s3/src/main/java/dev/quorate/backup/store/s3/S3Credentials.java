@@ -1,8 +1,10 @@
 package dev.quorate.backup.store.s3;
 
+import dev.quorate.ErrorText;
 import dev.quorate.Remedy;
 import dev.quorate.ShellText;
 import dev.quorate.backup.store.S3Keys;
+import dev.quorate.io.UserText;
 
 import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
@@ -15,11 +17,12 @@ import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.SystemPropertyCredentialsProvider;
 import software.amazon.awssdk.core.SdkSystemSetting;
 import software.amazon.awssdk.profiles.Profile;
-import software.amazon.awssdk.profiles.ProfileFileLocation;
 import software.amazon.awssdk.services.sts.auth.StsAssumeRoleCredentialsProvider;
-import software.amazon.awssdk.services.sts.auth.StsWebIdentityTokenFileCredentialsProvider;
+import software.amazon.awssdk.services.sts.auth.StsAssumeRoleWithWebIdentityCredentialsProvider;
+import software.amazon.awssdk.services.sts.model.AssumeRoleWithWebIdentityRequest;
 import software.amazon.awssdk.utils.UserHomeDirectoryUtils;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -28,7 +31,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /// Selects one source of credentials, in the order of the AWS CLI. Any setting of a source selects
 /// it, even if the others are missing, and the source is then used or refused. The SDK's default
@@ -146,10 +148,7 @@ record S3Credentials(S3Settings settings, S3Connection connection) {
             }
             case INSTANCE -> {
                 settings.checkRoleUrls();
-                yield InstanceProfileCredentialsProvider.builder()
-                        .profileFile(settings.profiles())
-                        .profileName(settings.profile())
-                        .build();
+                yield instanceRole();
             }
         };
     }
@@ -236,9 +235,7 @@ record S3Credentials(S3Settings settings, S3Connection connection) {
                         "cannot read %s, which %s names".formatted(file.get(), variable));
             }
         }
-        return Stream.of(
-                        ProfileFileLocation.credentialsFilePath(),
-                        ProfileFileLocation.configurationFilePath())
+        return AwsProfiles.files().stream()
                 .filter(file -> Files.exists(file) && !Files.isReadable(file))
                 .map(file -> "cannot read " + file)
                 .findFirst();
@@ -317,8 +314,7 @@ record S3Credentials(S3Settings settings, S3Connection connection) {
                         .map(other -> profile(other, visited))
                         .orElseGet(() ->
                                 switch (profile.property("credential_source").orElse("")) {
-                                    case "Ec2InstanceMetadata" ->
-                                            InstanceProfileCredentialsProvider.create();
+                                    case "Ec2InstanceMetadata" -> instanceRole();
                                     case "EcsContainer" -> ContainerCredentialsProvider.create();
                                     case "Environment" -> keysInVariables();
                                     default ->
@@ -340,12 +336,31 @@ record S3Credentials(S3Settings settings, S3Connection connection) {
                 .build();
     }
 
-    private AwsCredentialsProvider webIdentity(String role, String tokenFile, String session) {
-        return StsWebIdentityTokenFileCredentialsProvider.builder()
-                .stsClient(connection.sts(AnonymousCredentialsProvider.create()))
-                .roleArn(role)
-                .roleSessionName(session)
-                .webIdentityTokenFile(Path.of(tokenFile))
+    private AwsCredentialsProvider instanceRole() {
+        return InstanceProfileCredentialsProvider.builder()
+                .profileFile(settings.profiles())
+                .profileName(settings.profile())
                 .build();
+    }
+
+    /// Reads the token for each request, because its issuer replaces the file.
+    private AwsCredentialsProvider webIdentity(String role, String tokenFile, String session) {
+        return StsAssumeRoleWithWebIdentityCredentialsProvider.builder()
+                .stsClient(connection.sts(AnonymousCredentialsProvider.create()))
+                .refreshRequest(() ->
+                        AssumeRoleWithWebIdentityRequest.builder()
+                                .roleArn(role)
+                                .roleSessionName(session)
+                                .webIdentityToken(token(Path.of(tokenFile)))
+                                .build())
+                .build();
+    }
+
+    static String token(Path file) {
+        try {
+            return UserText.read(file).strip();
+        } catch (IOException e) {
+            throw new IllegalStateException("cannot read the token: " + ErrorText.of(e));
+        }
     }
 }

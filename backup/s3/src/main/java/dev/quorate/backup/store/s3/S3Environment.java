@@ -4,7 +4,6 @@ import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.manager.spec.value.S3Address;
 
 import software.amazon.awssdk.regions.Region;
-import software.amazon.awssdk.regions.providers.DefaultAwsRegionProviderChain;
 
 import java.net.URI;
 import java.nio.file.Path;
@@ -32,12 +31,11 @@ public final class S3Environment {
 
     public S3Environment(S3Address address) {
         settings =
-                new S3Settings(
-                        address, StoreSettings.DEFAULT, System.getenv(), S3Connection.profiles());
+                new S3Settings(address, StoreSettings.DEFAULT, System.getenv(), AwsProfiles.own());
     }
 
-    /// Returns the address with the endpoint, the region and the CA file that a connection would
-    /// use.
+    /// Returns the address with the endpoint, the region, the path style and the CA file that a
+    /// connection would use.
     public S3Address completeAddress() {
         S3Address address = settings.address();
         Optional<Path> caFile = address.options().caFile();
@@ -45,7 +43,10 @@ public final class S3Environment {
             caFile = settings.caFile().map(found -> Path.of(found.value()).toAbsolutePath());
         }
         Optional<URI> endpoint = settings.endpoint().map(found -> URI.create(found.value()));
-        return address.with(address.options().withServer(endpoint, region(), caFile));
+        return address.with(
+                address.options()
+                        .withServer(endpoint, region(), caFile)
+                        .withPathStyle(settings.pathStyle()));
     }
 
     /// Names the variables that are set, and that belong to this machine.
@@ -55,8 +56,7 @@ public final class S3Environment {
 
     private Optional<String> region() {
         if (settings.region().isEmpty() && settings.endpoint().isEmpty()) {
-            // On EC2, this is the region of the instance.
-            return S3Connection.found(new DefaultAwsRegionProviderChain()).map(Region::id);
+            return S3Connection.instanceRegion(settings).map(Region::id);
         }
         return settings.region().map(S3Settings.Setting::value);
     }

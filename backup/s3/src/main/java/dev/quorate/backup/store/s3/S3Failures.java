@@ -473,7 +473,7 @@ final class S3Failures {
                                         settings.endpoint().isEmpty()
                                                 ? settings.regionOrigin()
                                                 : settings.endpointOrigin()));
-        if (settings.endpoint().isPresent() && !address.options().pathStyle()) {
+        if (settings.endpoint().isPresent() && !settings.pathStyle()) {
             hint =
                     hint.then(
                             Remedy.check(
@@ -547,7 +547,8 @@ final class S3Failures {
         if (code != ErrorCode.STORE_PROXY_FAILED) {
             hop = routes.used().map(", through %s"::formatted).orElse("");
         }
-        return code.error(problem + hop, unchanged, remedy.then(test), cause);
+        OperatorException error = code.error(problem + hop, unchanged, remedy.then(test), cause);
+        return code == ErrorCode.STORE_LOGIN_FAILED ? settings.store().explainLogin(error) : error;
     }
 
     String server() {

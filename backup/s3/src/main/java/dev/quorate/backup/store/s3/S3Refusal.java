@@ -3,6 +3,8 @@ package dev.quorate.backup.store.s3;
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 
+import java.net.URI;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -91,9 +93,32 @@ record S3Refusal(
         if (isDenial()) {
             return ofDenial();
         }
+        return ofUnknownAnswer();
+    }
+
+    private Advice ofUnknownAnswer() {
+        String bucket = settings.address().bucket();
+        // The server then takes a request for the bucket for a request for an object.
+        Optional<String> withBucket =
+                settings.endpoint()
+                        .map(S3Settings.Setting::value)
+                        .filter(url -> URI.create(url).getPath().endsWith("/" + bucket));
+        if (withBucket.isPresent() && operation.onBucket()) {
+            String url = withBucket.get();
+            return advise(
+                    "the endpoint ends in the bucket's name: set %s to %s"
+                            .formatted(
+                                    settings.endpointOrigin(),
+                                    url.substring(0, url.lastIndexOf('/'))));
+        }
+        if (code.isEmpty()) {
+            return advise(
+                    "the cause is unknown, and the answer has no S3 error code: check %s, and any gateway in front of the server"
+                            .formatted(settings.endpointOrigin()));
+        }
         return advise(
-                "check that the endpoint is an S3-compatible server, and check the bucket's"
-                        + " settings");
+                "the cause is unknown: look up the server's error code in the provider's"
+                        + " documentation");
     }
 
     private Advice ofDenial() {

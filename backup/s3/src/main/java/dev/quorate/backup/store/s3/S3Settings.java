@@ -179,6 +179,13 @@ record S3Settings(
                 .orElse(flag);
     }
 
+    boolean pathStyle() {
+        Optional<String> style =
+                property(profile(), "s3.addressing_style")
+                        .or(() -> property(profile(), "addressing_style"));
+        return address.options().pathStyle() || style.equals(Optional.of("path"));
+    }
+
     boolean plaintext() {
         return endpoint().filter(url -> url.value().startsWith("http:")).isPresent();
     }

@@ -2,12 +2,14 @@ package dev.quorate.backup.store.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.HttpServer;
 
+import dev.quorate.OperatorException;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.LocalS3;
 import dev.quorate.backup.store.S3Keys;
@@ -18,6 +20,8 @@ import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -28,6 +32,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 
 class S3ConnectionTest {
@@ -86,7 +91,7 @@ class S3ConnectionTest {
     void usesSavedCredentialsOnlyWithoutItsOwn(@TempDir Path directory) throws IOException {
         assumeFalse(
                 System.getenv().containsKey("AWS_ACCESS_KEY_ID")
-                        || !S3Connection.profiles().profiles().isEmpty(),
+                        || !AwsProfiles.own().profiles().isEmpty(),
                 "this test needs an environment without AWS credentials");
         StoreSettings keys =
                 saved(Map.of("AWS_ACCESS_KEY_ID", "saved", "AWS_SECRET_ACCESS_KEY", "secret"));
@@ -122,5 +127,49 @@ class S3ConnectionTest {
 
             assertThat(serving.join(Duration.ofSeconds(30))).isTrue();
         }
+    }
+
+    /// Lists a bucket at a server that gives every request the same error.
+    private static Throwable failureOf(String path, int status, String code, StoreSettings settings)
+            throws IOException {
+        String error = "<Error><Code>%s</Code><Message>Own words</Message></Error>".formatted(code);
+        HttpServer server = LocalS3.serve(() -> status, () -> error);
+        String endpoint = "http://127.0.0.1:" + server.getAddress().getPort() + path;
+        StoreAddress address =
+                StoreAddress.fromSettings(Map.of("store", "s3://backups", "s3-endpoint", endpoint));
+        try (var store =
+                Stores.open(
+                        address,
+                        TestStoreSettings.withKeys(settings, new S3Keys("key", "secret")))) {
+            return catchThrowable(() -> store.list("dev/").close());
+        } finally {
+            server.stop(0);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "/backups, .*ends in the bucket's name: set --s3-endpoint to http://127.0.0.1:\\d+",
+        "/backups/, .*ends in the bucket's name: set --s3-endpoint to http://127.0.0.1:\\d+",
+        "/old-backups, .*the cause is unknown.*"
+    })
+    void blamesTheEndpointOnlyIfItEndsInTheBucket(String path, String advice) throws IOException {
+        assertThat(failureOf(path, 404, "NoSuchKey", StoreSettings.DEFAULT))
+                .hasMessageContainingAll("404 NoSuchKey", "Own words")
+                .isInstanceOfSatisfying(
+                        OperatorException.class,
+                        error -> assertThat(error.remedy().text()).matches(advice));
+    }
+
+    @Test
+    void failedLoginNamesTheFlawOfTheSavedVariables() throws IOException {
+        StoreSettings flawed =
+                StoreSettings.DEFAULT.withSaved(
+                        new SavedVariables(
+                                Path.of("/etc/store.env"), Map.of(), Optional.of("line 2 is bad")));
+
+        assertThat(failureOf("", 403, "InvalidAccessKeyId", flawed))
+                .hasMessageContaining("line 2 is bad");
+        assertThat(failureOf("", 404, "NoSuchBucket", flawed)).hasMessageNotContaining("line 2");
     }
 }

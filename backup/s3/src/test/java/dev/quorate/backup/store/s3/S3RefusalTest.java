@@ -39,7 +39,7 @@ class S3RefusalTest {
                 "400 | InvalidStorageClass | '' | STORE_FAILED | --s3-storage-class",
                 "400 | AuthorizationHeaderMalformed | expecting 'GRA' | STORE_MISSING | to GRA",
                 "400 | AuthorizationHeaderMalformed | the Credential is mal-formed | STORE_FAILED |"
-                        + " S3-compatible",
+                        + " the cause is unknown",
                 "308 | Moved | '' | STORE_MISSING | does not follow redirects",
                 "413 | '' | '' | STORE_FAILED | size limit"
             })

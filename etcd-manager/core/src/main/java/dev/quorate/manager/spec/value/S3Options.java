@@ -99,6 +99,11 @@ public record S3Options(
                 endpoint, region, pathStyle, caFile, profile, sse, kmsKeyId, storageClass, time);
     }
 
+    public S3Options withPathStyle(boolean pathStyle) {
+        return new S3Options(
+                endpoint, region, pathStyle, caFile, profile, sse, kmsKeyId, storageClass, time);
+    }
+
     /// Returns true if traffic to the store leaves this machine without TLS.
     public boolean isRemotePlaintext() {
         return endpoint.filter(EndpointParser::isRemotePlaintext).isPresent();
