@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 import java.nio.file.Path;
 import java.util.logging.Logger;
@@ -15,12 +14,24 @@ class LibraryLoggingTest {
     static final class Logging {
         private Logging() {}
 
-        static void main() {
+        static void main() throws ReflectiveOperationException {
             Main.useSimpleLogger();
-            LoggerFactory.getLogger("org.example").error("from SLF4J");
+            logWithSlf4j("org.example", "from SLF4J");
             Logger.getLogger("org.example").severe("from java.util.logging");
             System.getLogger("org.example").log(System.Logger.Level.ERROR, "from System.Logger");
-            LoggerFactory.getLogger("dev.quorate.app").warn("from Quorate");
+            logWithSlf4j("dev.quorate.app", "from Quorate");
+        }
+
+        /// This module has SLF4J only through its dependencies, and must not compile against it.
+        private static void logWithSlf4j(String name, String message)
+                throws ReflectiveOperationException {
+            Object logger =
+                    Class.forName("org.slf4j.LoggerFactory")
+                            .getMethod("getLogger", String.class)
+                            .invoke(null, name);
+            Class.forName("org.slf4j.Logger")
+                    .getMethod("warn", String.class)
+                    .invoke(logger, message);
         }
     }
 
