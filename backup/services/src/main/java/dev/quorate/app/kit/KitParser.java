@@ -1,6 +1,5 @@
 package dev.quorate.app.kit;
 
-import dev.quorate.OperatorException;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.nio.charset.StandardCharsets;
@@ -179,6 +178,9 @@ final class KitParser {
         String letters = Spaces.remove(text);
         if (letters.isEmpty()) {
             return true;
+        }
+        if (IDENTITY.matcher(letters).find()) {
+            return false;
         }
         boolean onlyComments = text.lines().allMatch(line -> line.matches("\\h*+(#.*)?"));
         return letters.startsWith("#" + Spaces.remove(KitText.TITLE))

@@ -1,7 +1,5 @@
 package dev.quorate.app.kit;
 
-import dev.quorate.manager.spec.value.StoreAddressParser;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -23,7 +21,23 @@ record KitSetting(String name, int start, int valueStart, int end) {
     static final String ESCROW_RECIPIENT = "escrow-recipient";
 
     private static final Set<String> NAMES =
-            Set.of(FORMAT, CLUSTER, FINGERPRINT, STORE, BACKUP_RECIPIENT, ESCROW_RECIPIENT);
+            Set.of(
+                    FORMAT,
+                    CLUSTER,
+                    FINGERPRINT,
+                    STORE,
+                    STORE_CA,
+                    BACKUP_RECIPIENT,
+                    ESCROW_RECIPIENT,
+                    "s3-endpoint",
+                    "s3-region",
+                    "s3-path-style",
+                    "s3-ca",
+                    "s3-profile",
+                    "s3-sse",
+                    "s3-kms-key-id",
+                    "s3-storage-class",
+                    "azure-endpoint");
 
     /// A line may have been broken anywhere, also within a name.
     private static final Pattern LABEL =
@@ -32,7 +46,10 @@ record KitSetting(String name, int start, int valueStart, int end) {
     /// Returns the settings in their order. Other comments of the same form are not settings.
     static List<KitSetting> findAll(String text) {
         List<MatchResult> labels =
-                LABEL.matcher(text).results().filter(label -> isKnown(nameOf(label))).toList();
+                LABEL.matcher(text)
+                        .results()
+                        .filter(label -> isKnown(nameOf(label)) && !isDisabled(text, label))
+                        .toList();
         var settings = new ArrayList<KitSetting>();
         for (int i = 0; i < labels.size(); i++) {
             MatchResult label = labels.get(i);
@@ -46,11 +63,19 @@ record KitSetting(String name, int start, int valueStart, int end) {
         return Spaces.remove(label.group(1));
     }
 
-    private static boolean isKnown(String name) {
-        return NAMES.contains(name)
-                || name.startsWith(STORE + "-")
-                || StoreAddressParser.optionKeys().stream()
-                        .anyMatch(key -> name.startsWith(key + "-"));
+    static boolean isKnown(String name) {
+        return NAMES.contains(name);
+    }
+
+    /// Returns whether a second `#` at the start of the line makes a setting a comment.
+    private static boolean isDisabled(String text, MatchResult label) {
+        int before = label.start() - 1;
+        boolean marked = false;
+        while (before >= 0 && "# \t".indexOf(text.charAt(before)) >= 0) {
+            marked |= text.charAt(before) == '#';
+            before--;
+        }
+        return marked && (before < 0 || text.charAt(before) == '\n');
     }
 
     boolean is(String other) {

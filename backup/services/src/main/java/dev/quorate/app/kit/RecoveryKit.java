@@ -197,7 +197,14 @@ public final class RecoveryKit {
         if (isComplete()) {
             lines.add("# fingerprint: " + fingerprint);
         }
-        store.settings().forEach((name, value) -> lines.add("# %s: %s".formatted(name, value)));
+        store.settings()
+                .forEach((name, value) -> {
+                    if (!KitSetting.isKnown(name)) {
+                        throw new IllegalStateException(
+                                "a kit's reader would ignore the setting " + name);
+                    }
+                    lines.add("# %s: %s".formatted(name, value));
+                });
         if (!storeCa.isEmpty()) {
             byte[] pem = storeCa.getBytes(StandardCharsets.UTF_8);
             lines.add("# store-ca: " + Base64.getEncoder().encodeToString(pem));

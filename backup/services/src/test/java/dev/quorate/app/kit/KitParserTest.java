@@ -8,6 +8,8 @@ import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -119,6 +121,32 @@ class KitParserTest {
                 .hasMessageContaining(cause)
                 .hasMessageNotContaining(KEYS.backup().substring(20, 30))
                 .hasMessageNotContaining(KEYS.escrow().substring(20, 30));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "## s3-region: old",
+                "# # s3-endpoint: https://old",
+                "# s3-credentials: in Vault",
+                "# store-owner: team a"
+            })
+    void takesNotesAndDisabledSettingsForOtherText(String line) {
+        RecoveryKit kit = inS3("etcd");
+
+        KitParser.Found found = parse(text(kit).replace("# s3-endpoint", line + "\n# s3-endpoint"));
+
+        assertThat(found.kit().lines()).isEqualTo(kit.lines());
+        assertThat(found.hasOtherText()).isTrue();
+    }
+
+    @Test
+    void takesAKeyAmongTheInstructionsForOtherText() {
+        String key = "# " + AgeIdentities.generate() + "\n";
+
+        String text = text(inS3("etcd")).replace("# A recovery", key + "# A recovery");
+
+        assertThat(parse(text).hasOtherText()).isTrue();
     }
 
     @Test
