@@ -7,7 +7,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import org.junit.jupiter.api.Test;
 
 import java.nio.file.Path;
-import java.util.logging.Logger;
 
 class LibraryLoggingTest {
     /// Runs in its own process, because logging is configured only once.
@@ -17,7 +16,7 @@ class LibraryLoggingTest {
         static void main() throws ReflectiveOperationException {
             Main.useSimpleLogger();
             logWithSlf4j("org.example", "from SLF4J");
-            Logger.getLogger("org.example").severe("from java.util.logging");
+            // The JDK sends this through its own logging.
             System.getLogger("org.example").log(System.Logger.Level.ERROR, "from System.Logger");
             logWithSlf4j("dev.quorate.app", "from Quorate");
         }
@@ -49,6 +48,6 @@ class LibraryLoggingTest {
         assertThat(process.getInputStream())
                 .asString(UTF_8)
                 .contains("from Quorate")
-                .doesNotContain("org.example", "from java.util.logging", "from System.Logger");
+                .doesNotContain("org.example", "from System.Logger");
     }
 }

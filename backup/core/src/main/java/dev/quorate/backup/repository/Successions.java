@@ -111,7 +111,7 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
         return endorsements().addTo(successors(key::equals).stream().reduce(key, VerifyingKey::or));
     }
 
-    /// Returns the fingerprints of the keys that claim to have replaced one of these.
+    /// Returns the fingerprints of the keys whose records name one of these as replaced.
     List<String> claimants(Set<String> fingerprints) throws IOException {
         return successors(next ->
                         next.predecessors().stream()

@@ -116,10 +116,10 @@ final class KitCopy {
         }
         int start = setting.valueStart() + indent;
         boolean mayContinue = own.length() < rest.length() && isFull(start + broken.length());
-        Optional<String> value =
-                isPath
-                        ? path(setting, start, broken).filter(_ -> !mayContinue)
-                        : word(start, broken);
+        if (isPath && mayContinue) {
+            throw ambiguous(setting);
+        }
+        Optional<String> value = isPath ? path(setting, start, broken) : word(start, broken);
         return value.orElseThrow(() -> ambiguous(setting));
     }
 
@@ -150,8 +150,9 @@ final class KitCopy {
             return Optional.empty();
         }
         boolean mayHaveOtherLines = merged && (path.contains("#") || Spaces.occurIn(path));
-        if (mayHaveOtherLines || broken.contains("\n")) {
-            return Optional.of(path).filter(_ -> keptSpaces && isConfirmed(setting, path));
+        boolean doubtful = mayHaveOtherLines || broken.contains("\n");
+        if (doubtful && !(keptSpaces && isConfirmed(setting, path))) {
+            return Optional.empty();
         }
         return Optional.of(path);
     }

@@ -46,15 +46,13 @@ final class AwsProfiles {
     /// Returns the profiles of this process.
     static ProfileFile own() {
         List<Path> files = files();
-        ProfileFile profiles = read(ifReadable(files.getFirst()), ifReadable(files.getLast()));
+        ProfileFile profiles = read(files.getFirst(), files.getLast());
         hideFilesThatSdkRejects();
         return profiles;
     }
 
-    static Optional<Path> ifReadable(Path file) {
-        return Files.isRegularFile(file) && Files.isReadable(file)
-                ? Optional.of(file)
-                : Optional.empty();
+    private static boolean isReadable(Path file) {
+        return Files.isRegularFile(file) && Files.isReadable(file);
     }
 
     /// Some parts of the SDK, such as its retry strategies, always parse the files themselves.
@@ -69,10 +67,15 @@ final class AwsProfiles {
         }
     }
 
-    static ProfileFile read(Optional<Path> credentials, Optional<Path> config) {
+    /// Skips a file that is missing or unreadable.
+    static ProfileFile read(Path credentials, Path config) {
         ProfileFile.Aggregator profiles = ProfileFile.aggregator();
-        credentials.ifPresent(file -> profiles.addFile(read(file, ProfileFile.Type.CREDENTIALS)));
-        config.ifPresent(file -> profiles.addFile(read(file, ProfileFile.Type.CONFIGURATION)));
+        if (isReadable(credentials)) {
+            profiles.addFile(read(credentials, ProfileFile.Type.CREDENTIALS));
+        }
+        if (isReadable(config)) {
+            profiles.addFile(read(config, ProfileFile.Type.CONFIGURATION));
+        }
         return profiles.build();
     }
 

@@ -40,7 +40,6 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -117,10 +116,10 @@ final class S3Connection implements AutoCloseable {
                 ProfileFile.aggregator().addFile(named).addFile(own.profiles()).build());
     }
 
-    private static Optional<Path> profileFile(SavedVariables saved, String variable) {
+    private static Path profileFile(SavedVariables saved, String variable) {
         return Optional.ofNullable(saved.values().get(variable))
                 .map(Path::of)
-                .flatMap(AwsProfiles::ifReadable);
+                .orElse(Path.of("/dev/null"));
     }
 
     S3Failures failures() {

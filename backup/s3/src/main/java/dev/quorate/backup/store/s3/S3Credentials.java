@@ -90,7 +90,7 @@ record S3Credentials(S3Settings settings, S3Connection connection) {
         if (hasVariable(settings, KEY_VARIABLES) || hasKeysInProperties()) {
             return Source.KEYS;
         }
-        // The AWS CLI ignores a role without a token, which pipelines often export beside a
+        // The AWS CLI ignores a role without an access token, which pipelines often export beside a
         // profile.
         boolean webIdentity =
                 hasVariable(settings, TOKEN_FILE)

@@ -21,7 +21,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.Optional;
 
 @SuppressWarnings("NullAway.Init")
 class AwsProfilesTest {
@@ -29,12 +28,12 @@ class AwsProfilesTest {
 
     private ProfileFile credentials(String text) throws IOException {
         Path file = Files.writeString(directory.resolve("credentials"), text);
-        return AwsProfiles.read(Optional.of(file), Optional.empty());
+        return AwsProfiles.read(file, directory.resolve("absent"));
     }
 
     private ProfileFile config(String text) throws IOException {
         Path file = Files.writeString(directory.resolve("config"), text);
-        return AwsProfiles.read(Optional.empty(), Optional.of(file));
+        return AwsProfiles.read(directory.resolve("absent"), file);
     }
 
     @ParameterizedTest
