@@ -46,22 +46,24 @@ public final class UserText {
             throw new UnreadableException(file.toString(), "is a directory");
         }
         try (InputStream in = Files.newInputStream(file)) {
-            byte[] content = in.readNBytes(BYTES_MAX + 1);
-            if (content.length > BYTES_MAX) {
-                throw new UnreadableException(
-                        file.toString(),
-                        "is larger than %s, the limit for a text file"
-                                .formatted(Text.size(BYTES_MAX)));
-            }
-            return content;
+            return withinLimit(file.toString(), in.readNBytes(BYTES_MAX + 1));
         }
+    }
+
+    private static byte[] withinLimit(String name, byte[] content) throws UnreadableException {
+        if (content.length > BYTES_MAX) {
+            throw new UnreadableException(
+                    name,
+                    "is larger than %s, the limit for a text file".formatted(Text.size(BYTES_MAX)));
+        }
+        return content;
     }
 
     /// Decodes UTF-8, or the encoding that a byte order mark names. No error quotes the content.
     ///
     /// @param name the subject of an error
     public static String decode(String name, byte[] content) throws IOException {
-        var reader = new YamlUnicodeReader(new ByteArrayInputStream(content));
+        var reader = new YamlUnicodeReader(new ByteArrayInputStream(withinLimit(name, content)));
         String text;
         try (reader) {
             text = reader.readAllAsString();

@@ -35,15 +35,15 @@ public final class YamlInput {
 
     private static final String OTHER_SPACE = "[\\p{Zs}&&[^ ]]";
 
-    /// Finds another space in the indentation or beside punctuation, as in text from a web page.
-    /// The first alternatives skip quoted text and comments.
+    /// Finds another space in the indentation, beside punctuation or at the end of a line, as in
+    /// text from a web page. The first alternatives skip quoted text and comments.
     private static final Pattern MISPLACED_SPACE =
             Pattern.compile(
                     String.join(
                             "|",
                             "(?m)\"[^\"\\n]*+\"|'[^'\\n]*+'|#.*+",
                             "(?:^[ -]*+|(?<=[:,\\[\\]{}\"']))(?<after>" + OTHER_SPACE + ")",
-                            "(?<before>" + OTHER_SPACE + ")[:#]"));
+                            "(?<before>" + OTHER_SPACE + ") *+(?:[:#,\\]}]|$)"));
 
     private YamlInput() {}
 

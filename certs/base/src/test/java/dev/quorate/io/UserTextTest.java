@@ -48,6 +48,14 @@ class UserTextTest {
     }
 
     @Test
+    void appliesTheLimitToContentFromAnotherMachine() {
+        byte[] content = "a".repeat(UserText.BYTES_MAX + 1).getBytes(ISO_8859_1);
+
+        assertThatThrownBy(() -> UserText.decode("/etc/default/etcd", content))
+                .hasMessageContaining("/etc/default/etcd is larger than 4");
+    }
+
+    @Test
     void refusesUtf16WithoutAMark() {
         assertThatThrownBy(() -> read("name: a".getBytes(UTF_16LE)))
                 .hasMessageEndingWith("line 1 has a zero byte");

@@ -91,7 +91,18 @@ class YamlInputTest {
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
-            value = {"b:_c|3", "b:_ c|3", "b_: c|2", "_ b: c|1", "-_b|2", "b: ['c',_d]|9"})
+            value = {
+                "b:_c|3",
+                "b:_ c|3",
+                "b_: c|2",
+                "_ b: c|1",
+                "-_b|2",
+                "b: ['c',_d]|9",
+                "b: c_|5",
+                "b: c_ # d|5",
+                "b: {c: d_}|9",
+                "b: [c_, d]|6"
+            })
     void namesANoBreakSpaceWhereYamlNeedsASpace(String line, int column) {
         assertThatThrownBy(() -> YamlInput.kubeconfig("a:\n" + line.replace('_', '\u00A0')))
                 .hasMessage("line 2: no-break space (U+00A0) instead of a plain space")

@@ -166,10 +166,10 @@ class SpecFileIT {
 
         var separate =
                 QUORATE.succeedInSubprocess(
-                        "etcdctl", "--", "--endpoints", url, "endpoint", "status");
+                        "etcdctl", "-c", "short", "--", "--endpoints", url, "endpoint", "status");
         var joined =
                 QUORATE.succeedInSubprocess(
-                        "etcdctl", "--", "endpoint", "status", "--endpoints=" + url);
+                        "etcdctl", "-c", "short", "--", "endpoint", "status", "--endpoints=" + url);
 
         assertThat(separate.out().lines()).singleElement().asString().startsWith(url);
         assertThat(joined.out().lines()).singleElement().asString().startsWith(url);

@@ -20,10 +20,15 @@ import java.util.stream.Stream;
 record SshFiles(SshConnection connection) implements MachineFiles {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
+    /// The first command reports an unreadable file, which the pipe would hide.
+    private static final String READ =
+            "head -c 1 -- \"$1\" >/dev/null && head -c %d -- \"$1\" | base64"
+                    .formatted(UserText.BYTES_MAX + 1);
+
     @Override
     public String read(Path file) throws IOException {
         // The connection returns text, which would lose the file's encoding.
-        byte[] content = Base64.getMimeDecoder().decode(output("base64 -- \"$1\"", file));
+        byte[] content = Base64.getMimeDecoder().decode(output(READ, file));
         return UserText.decode(file.toString(), content);
     }
 

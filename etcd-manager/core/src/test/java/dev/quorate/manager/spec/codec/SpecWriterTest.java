@@ -76,6 +76,7 @@ class SpecWriterTest {
                     ".inf",
                     "007",
                     "true",
+                    "a\u00A0",
                     "=");
 
     @Test
