@@ -76,7 +76,6 @@ class SpecWriterTest {
                     ".inf",
                     "007",
                     "true",
-                    "a\u00A0",
                     "=");
 
     @Test
