@@ -22,7 +22,7 @@ class FileReadersTest {
             ArchiveCopy ArchiveUnpacker CaRotation CertificateService ChainKeys ChangeLog
             Compression ControlPlaneRebuild DaemonInstaller DamagedFile Device Doctor Download
             Escrow EscrowArchive EtcdutlRestore FencingTokenFile FileCopies FileStateStore
-            FreePorts HostKey KeySpool KitReader KitRecord LocalSegment LockManager Machine
+            FreePorts HostKey KeySpool LocalSegment LockManager Machine
             MachineFiles ManagerState MemberRecordFile OomScore ProcessStart ProcessTable
             Quarantine RecordFile RecordIndex RepositoryCheck RunbookService ScratchAccount
             ScratchEtcd SettingsFiles Sha256 SnapshotEncoder SnapshotUnpacker SshConnection

@@ -9,6 +9,7 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
+import dev.quorate.io.UserText;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -151,6 +152,6 @@ public final class KitReader {
     private static boolean hasContent(Path file, byte[] content) throws IOException {
         return Files.isRegularFile(file)
                 && Files.isReadable(file)
-                && Arrays.equals(Files.readAllBytes(file), content);
+                && Arrays.equals(UserText.bytes(file), content);
     }
 }

@@ -3,6 +3,7 @@ package dev.quorate.app.kit;
 import dev.quorate.Remedy;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.io.Sha256;
+import dev.quorate.io.UserText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -11,7 +12,6 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -53,13 +53,24 @@ public record KitRecord(
     /// Returns the content of a store's CA file, or an empty string if it has none.
     static String readCa(StoreAddress store) throws IOException {
         Optional<Path> file = store.caFile();
-        return file.isEmpty() ? "" : Files.readString(file.get(), StandardCharsets.ISO_8859_1);
+        if (file.isEmpty()) {
+            return "";
+        }
+        return new String(UserText.bytes(file.get()), StandardCharsets.ISO_8859_1);
     }
 
     /// Returns true for an unreadable CA file too, because every use of the store reports that.
-    private boolean reaches(StoreAddress current) {
+    ///
+    /// Only the spec can require the path style. Otherwise it comes from an AWS profile, and the
+    /// kit's writer may have had another profile than this process.
+    ///
+    /// @param current the spec's address, with or without the settings of this environment
+    boolean reaches(StoreAddress current, StoreAddress ofSpec) {
+        boolean needsPathStyle = ofSpec.equals(ofSpec.withPathStyle(true));
         try {
-            return access.equals(access(current, readCa(current)));
+            String ca = readCa(current);
+            return access.equals(access(current.withPathStyle(true), ca))
+                    || access.equals(access(current.withPathStyle(needsPathStyle), ca));
         } catch (IOException _) {
             return true;
         }
@@ -122,7 +133,7 @@ public record KitRecord(
         }
         if (!current.id().equals(store) && !Stores.complete(current).id().equals(store)) {
             reasons.add("the backup store is now " + current.id());
-        } else if (!reaches(current) && !reaches(Stores.complete(current))) {
+        } else if (!reaches(current, current) && !reaches(Stores.complete(current), current)) {
             reasons.add("the CA or the settings of the backup store have changed");
         }
         if (!spec.backup().recipients().contains(backupRecipient)) {

@@ -84,9 +84,24 @@ class RecoveryKitTest {
         assertThatThrownBy(() -> RecoveryKit.read(file))
                 .isInstanceOf(OperatorException.class)
                 .hasMessageContainingAll("snapshot.db", "larger than 4");
+        assertThatThrownBy(() -> KitRecord.readCa(STORE.withCaFile(Optional.of(file))))
+                .hasMessageContainingAll("snapshot.db", "larger than 4");
         assertThatThrownBy(() -> AgeIdentities.read(file))
                 .isInstanceOf(OperatorException.class)
                 .hasMessageContainingAll("snapshot.db", "larger than 4");
+    }
+
+    @Test
+    void onlyThePathStyleOfTheSpecOutdatesAKit() {
+        StoreAddress plain = StoreAddress.parse("s3://bucket/site-a");
+        StoreAddress withPaths = plain.withPathStyle(true);
+        KitRecord without = KitRecord.of(new RecoveryKit("shop", FINGERPRINT, plain, "", keys));
+        KitRecord with = KitRecord.of(new RecoveryKit("shop", FINGERPRINT, withPaths, "", keys));
+
+        assertThat(with.reaches(plain, plain)).as("in the writer's profile").isTrue();
+        assertThat(without.reaches(withPaths, plain)).as("in the reader's profile").isTrue();
+        assertThat(with.reaches(withPaths, withPaths)).isTrue();
+        assertThat(without.reaches(withPaths, withPaths)).isFalse();
     }
 
     @Test

@@ -141,6 +141,11 @@ public record S3Address(String bucket, String prefix, S3Options options) impleme
     }
 
     @Override
+    public StoreAddress withPathStyle(boolean pathStyle) {
+        return with(options.withPathStyle(pathStyle));
+    }
+
+    @Override
     public String accessSettings() {
         return options.region().orElse("null") + (options.pathStyle() ? " true" : " null");
     }

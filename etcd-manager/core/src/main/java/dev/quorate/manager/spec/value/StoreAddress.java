@@ -72,6 +72,11 @@ public sealed interface StoreAddress permits StoreAddress.Directory, S3Address, 
         return "null null";
     }
 
+    /// Returns the address with or without path-style URLs, if its kind of store has that choice.
+    default StoreAddress withPathStyle(boolean pathStyle) {
+        return this;
+    }
+
     /// Returns a unique identifier. It includes the endpoint, because buckets on different servers
     /// can have the same name.
     String id();
