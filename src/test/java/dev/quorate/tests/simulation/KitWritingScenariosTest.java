@@ -308,6 +308,45 @@ class KitWritingScenariosTest {
     }
 
     @Test
+    void neverLosesANoteAmongTheInstructions() throws IOException {
+        Story.play(story -> {
+            Path kit = issue(story);
+            Path saved = kit.resolveSibling("safe.kit.old-instructions");
+            String update = "cluster apply --recovery-kit " + kit;
+            String clean = Files.readString(kit);
+            String noted = clean.replace("# Test this", "# Ask Kim.\n# Test this");
+            Files.writeString(kit, noted);
+
+            assertThat(story.run(update).expect(2).err()).contains("\"# kit-format:\"");
+            assertThat(kit).hasContent(noted);
+
+            // The remedy, and the kit of an earlier release.
+            String checksums = "# Checksums: .*\n";
+            for (String text :
+                    List.of(
+                            noted.substring(noted.indexOf("# kit-format:")),
+                            clean.replaceFirst(checksums, ""))) {
+                Files.writeString(kit, text);
+                story.run(update).expect(0);
+
+                assertThat(kit).hasContent(clean);
+                assertThat(saved).doesNotExist();
+            }
+
+            Files.writeString(saved, "another file");
+            Files.writeString(kit, noted.replaceFirst(checksums, ""));
+            CommandRun run = story.run(update).expect(0);
+
+            assertThat(run.out() + run.err()).contains(saved + ".2");
+            assertThat(kit).hasContent(clean);
+            assertThat(saved).hasContent("another file");
+            assertThat(Files.readString(Path.of(saved + ".2")))
+                    .contains("# Ask Kim.")
+                    .doesNotContain("AGE-SECRET-KEY");
+        });
+    }
+
+    @Test
     void killedCreationLeavesACompleteKitAndResumesWithIt() throws IOException {
         Story.play(story -> {
             Deployment deployment = story.deployment;

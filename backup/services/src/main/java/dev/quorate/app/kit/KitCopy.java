@@ -97,6 +97,46 @@ final class KitCopy {
         };
     }
 
+    /// Refuses a value that was joined from several lines, unless the instructions confirm it. A
+    /// note below a full line looks the same as the rest of that line.
+    ///
+    /// @param kit the result of joining
+    void requireConfirmedJoins(RecoveryKit kit) {
+        String checksum = KitChecksums.of("", kit).settings();
+        if (KitChecksums.find(preamble())
+                .filter(own -> own.settings().equals(checksum))
+                .isPresent()) {
+            return;
+        }
+        for (KitSetting setting : settings) {
+            boolean isFreeForm =
+                    setting.is(KitSetting.CLUSTER)
+                            || kit.store().settings().containsKey(setting.name());
+            if (isFreeForm && isJoined(setting) && !isInInstructions(setting)) {
+                throw ambiguous(setting);
+            }
+        }
+    }
+
+    /// Returns the text before the first setting.
+    String preamble() {
+        return text.substring(0, settings.getFirst().start());
+    }
+
+    private boolean isJoined(KitSetting setting) {
+        String value = value(setting);
+        return !text.substring(setting.valueStart(), setting.end()).contains(value)
+                || (merged && Spaces.occurIn(value));
+    }
+
+    /// A kit without checksums repeats only its store. [#path] has compared a directory.
+    private boolean isInInstructions(KitSetting setting) {
+        String value = value(setting);
+        String sentence = Spaces.remove(KitText.BUCKET + value + ":");
+        return setting.is(KitSetting.STORE)
+                && (value.startsWith("file:") || Spaces.remove(preamble()).contains(sentence));
+    }
+
     private String fixedForm(KitSetting setting, String rest, Pattern form) {
         String value = Spaces.remove(before(COMMENT, rest));
         if (!form.matcher(value).matches()) {
@@ -158,7 +198,7 @@ final class KitCopy {
     }
 
     /// Returns whether the instructions, where lines break at other places, have the same
-    /// directory. A CA file's path needs no confirmation, because the kit has the file's content.
+    /// directory. A CA file's path is left to [#requireConfirmedJoins].
     private boolean isConfirmed(KitSetting setting, String path) {
         String sentence = KitText.DIRECTORY + path.replaceFirst("^file://", "");
         return !setting.is(KitSetting.STORE)

@@ -61,6 +61,9 @@ final class KitFile implements KitUpdate {
     /// Why a kit from a pipe no longer recovers the cluster.
     private Optional<String> outdatedPipe = Optional.empty();
 
+    /// The file with the earlier kit's instructions, if they may have had a note.
+    private Optional<Path> savedInstructions = Optional.empty();
+
     /// Why a command was given the kit.
     enum Purpose {
         /// To write it.
@@ -154,8 +157,9 @@ final class KitFile implements KitUpdate {
                             .formatted(file),
                     "The file is unchanged.",
                     Remedy.check(
-                            "copy only the kit into a new file, from \"# Quorate recovery kit\" to"
-                                + " the last secret key, and pass that file to --recovery-kit"));
+                            "copy the lines from \"# kit-format:\" to the last secret key into a"
+                                    + " new file, without any note, and pass that file to"
+                                    + " --recovery-kit"));
         }
     }
 
@@ -377,22 +381,35 @@ final class KitFile implements KitUpdate {
         byte[] content = text.getBytes(StandardCharsets.UTF_8);
         try {
             if (present.isPresent()) {
+                if (present.get().mayLoseNoteTo(text)) {
+                    saveInstructions(present.get().instructions());
+                }
                 DurableFiles.replace(target(), content);
             } else {
-                create(content);
+                create(file, content);
             }
         } catch (IOException failed) {
             throw unwritable(ErrorText.of(failed));
         }
     }
 
-    /// Creates the file whole or not at all, and fails if it exists.
-    private void create(byte[] content) throws IOException {
+    /// Leaves out the keys, so that no second kit stays on this machine.
+    private void saveInstructions(String instructions) throws IOException {
+        Path saved = directory().resolve(fileName() + ".old-instructions");
+        for (int number = 2; Files.exists(saved, LinkOption.NOFOLLOW_LINKS); number++) {
+            saved = directory().resolve(fileName() + ".old-instructions." + number);
+        }
+        create(saved, instructions.getBytes(StandardCharsets.UTF_8));
+        savedInstructions = Optional.of(saved);
+    }
+
+    /// Creates a file whole or not at all, and fails if it exists.
+    private void create(Path created, byte[] content) throws IOException {
         Path partial = directory().resolve("." + UUID.randomUUID() + ".partial");
         try {
             DurableFiles.replace(partial, content);
-            Files.move(partial, file);
-            DurableFiles.syncParent(file);
+            Files.move(partial, created);
+            DurableFiles.syncParent(created);
         } finally {
             Files.deleteIfExists(partial);
         }
@@ -425,6 +442,11 @@ final class KitFile implements KitUpdate {
             notices.note(
                     "Recovery kit %s is unchanged. It gives full control of the cluster: move it off this machine."
                             .formatted(file));
+        }
+        if (savedInstructions.isPresent()) {
+            notices.note(
+                    "The kit's earlier instructions are saved in %s. Delete that file unless it has your own notes."
+                            .formatted(savedInstructions.get()));
         }
         if (written.isEmpty()) {
             return;

@@ -34,7 +34,19 @@ final class KitParser {
     private final Map<String, Integer> places = new HashMap<>();
 
     /// @param hasOtherText whether a rewrite of the file would lose something
-    record Found(RecoveryKit kit, boolean hasOtherText) {}
+    /// @param instructions the text before the settings
+    record Found(RecoveryKit kit, boolean hasOtherText, String instructions) {
+        /// Returns whether the instructions may have a note that a rewrite would lose. Without
+        /// checksums, only equal words in the new text rule that out.
+        boolean mayLoseNoteTo(String text) {
+            if (KitChecksums.withoutMarks(instructions).isEmpty()
+                    || KitChecksums.find(instructions).isPresent()) {
+                return false;
+            }
+            String next = parse(text).orElseThrow().instructions();
+            return !KitChecksums.of(instructions, kit).equals(KitChecksums.of(next, kit));
+        }
+    }
 
     private KitParser(KitLines lines, List<KitSetting> settings) {
         this.lines = lines;
@@ -62,7 +74,9 @@ final class KitParser {
         }
         var parser = new KitParser(lines, settings);
         RecoveryKit kit = parser.kit();
-        return Optional.of(new Found(kit, parser.hasOtherText()));
+        parser.copies.forEach(copy -> copy.requireConfirmedJoins(kit));
+        return Optional.of(
+                new Found(kit, parser.hasOtherText(kit), parser.copies.getFirst().preamble()));
     }
 
     private RecoveryKit kit() {
@@ -161,23 +175,26 @@ final class KitParser {
         return identity;
     }
 
-    private boolean hasOtherText() {
+    private boolean hasOtherText(RecoveryKit kit) {
         if (copies.size() > 1) {
             return true;
         }
         KitCopy copy = copies.getFirst();
-        String before = lines.text().substring(0, copy.settings().getFirst().start());
-        return !isOnlyInstructions(before, copy)
+        return !isOnlyInstructions(copy, kit)
                 || !copy.settings().stream().allMatch(this::isOnlyValueAndKeys);
     }
 
-    /// The instructions differ between clusters and releases, so only their first and last words
-    /// are compared.
-    private static boolean isOnlyInstructions(String before, KitCopy copy) {
-        String text = before.strip().replaceFirst("^[\"']", "");
+    /// The instructions differ between clusters. Without a checksum, only their first and last
+    /// words are known; see [Found#mayLoseNoteTo].
+    private static boolean isOnlyInstructions(KitCopy copy, RecoveryKit kit) {
+        String text = copy.preamble().strip().replaceFirst("^[\"']", "");
         String letters = Spaces.remove(text);
         if (letters.isEmpty()) {
             return true;
+        }
+        Optional<KitChecksums> written = KitChecksums.find(text);
+        if (written.isPresent()) {
+            return written.get().instructions().equals(KitChecksums.of(text, kit).instructions());
         }
         if (IDENTITY.matcher(letters).find()) {
             return false;

@@ -21,6 +21,7 @@ final class KitText {
     // KitParser and KitCopy look for these words, also in the kits of earlier releases.
     static final String TITLE = "Quorate recovery kit for the etcd cluster";
     static final String DIRECTORY = "The store: the directory ";
+    static final String BUCKET = "Access to the store ";
     static final String LAST_INSTRUCTION = "Quorate reads the remaining lines. Do not edit them.";
 
     private final List<String> comments = new ArrayList<>();
@@ -53,9 +54,15 @@ final class KitText {
     }
 
     private String withContent() {
-        comments.add(LAST_INSTRUCTION);
+        return compose(comments, kit);
+    }
+
+    static String compose(List<String> comments, RecoveryKit kit) {
         var lines = new ArrayList<String>();
         comments.forEach(line -> lines.add(("# " + Text.printable(line)).strip()));
+        String last = "# " + LAST_INSTRUCTION;
+        lines.add(KitChecksums.of(String.join("\n", lines) + last, kit).line());
+        lines.add(last);
         lines.addAll(kit.lines());
         return String.join("\n", lines) + "\n";
     }
@@ -99,7 +106,7 @@ final class KitText {
         }
         // The kit has the CA.
         List<String> needed = Stores.prerequisites(store.withCaFile(Optional.empty()));
-        return "Access to the store %s: %s".formatted(store, String.join(", ", needed));
+        return "%s%s: %s".formatted(BUCKET, store, String.join(", ", needed));
     }
 
     private void addCommands() {

@@ -11,9 +11,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -48,10 +53,7 @@ class KitParserTest {
             return KitText.ofPod(kit, "shop.kit");
         }
         // The instructions for S3 need its module.
-        String other = text(kit(DIRECTORY));
-        return other.substring(0, other.indexOf("# kit-format"))
-                + String.join("\n", kit.lines())
-                + "\n";
+        return KitText.compose(List.of(KitText.TITLE + " \"shop\"", "A recovery needs S3."), kit);
     }
 
     private static KitParser.Found parse(String text) {
@@ -255,6 +257,56 @@ class KitParserTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"store", "s3-endpoint", "s3-ca", "s3-profile"})
+    void doesNotJoinANoteToAnAddressThatFillsItsLine(String name) {
+        var settings = new HashMap<>(inS3("etcd").store().settings());
+        String start = "# %s: ".formatted(name);
+        String value = settings.getOrDefault(name, "").replace(":9000", "/");
+        settings.put(name, value + "a".repeat(72 - start.length() - value.length()));
+        var kit =
+                new RecoveryKit("shop", FINGERPRINT, StoreAddress.fromSettings(settings), CA, KEYS);
+        String wrapped = fold(text(kit), 72, false);
+        String line = start + settings.get(name) + "\n";
+
+        assertThat(parse(wrapped).kit().lines()).isEqualTo(kit.lines());
+        assertRefused(wrapped.replace(line, line + "old\n"), "the value of \"%s\"".formatted(name));
+    }
+
+    private static String released(String name) throws IOException {
+        try (InputStream in = KitParserTest.class.getResourceAsStream(name + ".kit")) {
+            return new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
+    /// Each file is the output of that release's writer, with keys that protect nothing.
+    @ParameterizedTest
+    @ValueSource(strings = {"0.1.0-directory", "0.1.0-s3", "0.2.0-directory", "0.2.0-s3"})
+    void readsTheKitOfAnEarlierReleaseAfterAnyOneChange(String name) throws IOException {
+        String text = released(name);
+        List<String> content = text.substring(text.indexOf("# kit-format")).lines().toList();
+
+        assertThat(parse(text).kit().lines()).isEqualTo(content);
+        assertThat(parse(text).hasOtherText()).isFalse();
+        for (UnaryOperator<String> change : changes(72)) {
+            String changed = change.apply(text);
+
+            assertThat(parse(changed).kit().lines()).as(changed).isEqualTo(content);
+            assertThat(parse(changed).hasOtherText()).as(changed).isFalse();
+        }
+    }
+
+    @Test
+    void doesNotJoinANoteInTheKitOfAnEarlierRelease() throws IOException {
+        String text = released("0.2.0-s3");
+        String line =
+                text.lines().filter(each -> each.startsWith("# store:")).findFirst().orElseThrow();
+
+        assertRefused(
+                fold(text.replace(line, line + "\nold"), line.length(), false),
+                "the value of \"store\"");
+    }
+
     @Test
     void namesTheDamagedPart() {
         String text = text(kit(DIRECTORY));
@@ -289,6 +341,9 @@ class KitParserTest {
                         "# a note\n" + text,
                         text + "# a note\n",
                         text + "# " + key + "\n",
+                        text.replace("# Test this", "# a note\n# Test this"),
+                        text.replace("password manager.", "password manager. Ask Kim."),
+                        text.replace("# Quorate reads", "# a note\n# Quorate reads"),
                         text.replace("# Test this", "a note\n# Test this"),
                         text.replace("# kit-format", "# a note\n# kit-format"),
                         text.replace("# backup-recipient", "# a note\n# backup-recipient"))) {
