@@ -21,7 +21,7 @@ record KitChecksums(String instructions, String settings) {
     static KitChecksums of(String instructions, RecoveryKit kit) {
         return new KitChecksums(
                 digest(LINE.matcher(withoutMarks(instructions)).replaceFirst("")),
-                digest(kit.cluster() + "\n" + new TreeMap<>(kit.store().settings())));
+                digest(kit.cluster() + "\n" + new TreeMap<>(kit.storeSettings())));
     }
 
     /// Returns the last checksums in the text before a kit's settings.

@@ -111,7 +111,7 @@ final class KitCopy {
         for (KitSetting setting : settings) {
             boolean isFreeForm =
                     setting.is(KitSetting.CLUSTER)
-                            || kit.store().settings().containsKey(setting.name());
+                            || kit.storeSettings().containsKey(setting.name());
             if (isFreeForm && isJoined(setting) && !isInInstructions(setting)) {
                 throw ambiguous(setting);
             }

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// The content of a recovery kit. The file is an age identity file whose comments say where the
@@ -219,6 +220,10 @@ public final class RecoveryKit {
 
     boolean isComplete() {
         return !fingerprint.isEmpty();
+    }
+
+    Map<String, String> storeSettings() {
+        return store.settings();
     }
 
     Keys keys() {
