@@ -15,7 +15,7 @@ tests:
           - exp_labels: {job: etcd-bad, instance: m1, severity: warning}
             exp_annotations:
               summary: "etcd member m1 (etcd-bad) cannot be scraped."
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#memberunhealthy"
+              docs: "conditions.md#memberunhealthy"
   - name: EtcdMajorityDown
     interval: 1m
     input_series:
@@ -33,7 +33,7 @@ tests:
           - exp_labels: {job: etcd-bad, severity: critical}
             exp_annotations:
               summary: "Too few members of etcd-bad respond for a quorum."
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#quorumlost"
+              docs: "conditions.md#quorumlost"
   - name: EtcdNoLeader
     interval: 1m
     input_series:
@@ -47,7 +47,7 @@ tests:
           - exp_labels: {job: etcd-bad, instance: m1, severity: critical}
             exp_annotations:
               summary: "etcd member m1 (etcd-bad) has no leader and accepts no writes."
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#quorumlost"
+              docs: "conditions.md#quorumlost"
   - name: EtcdFrequentElections
     interval: 1m
     input_series:
@@ -61,7 +61,7 @@ tests:
           - exp_labels: {job: etcd-bad, severity: warning}
             exp_annotations:
               summary: "The leader of etcd-bad changed at least 4 times in 15 minutes."
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#slow-requests"
+              docs: "conditions.md#slow-requests"
   - name: EtcdSlowWalSync
     interval: 1m
     input_series:
@@ -79,7 +79,7 @@ tests:
           - exp_labels: {job: etcd-bad, instance: m1, severity: warning}
             exp_annotations:
               summary: "WAL fsync on m1 (etcd-bad) takes more than 500ms (p99)."
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#slow-requests"
+              docs: "conditions.md#slow-requests"
   - name: EtcdSlowCommit
     interval: 1m
     input_series:
@@ -97,7 +97,7 @@ tests:
           - exp_labels: {job: etcd-bad, instance: m1, severity: warning}
             exp_annotations:
               summary: "Database commits on m1 (etcd-bad) take more than 250ms (p99)."
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#slow-requests"
+              docs: "conditions.md#slow-requests"
   - name: EtcdSlowPeerNetwork
     interval: 1m
     input_series:
@@ -115,7 +115,7 @@ tests:
           - exp_labels: {job: etcd-bad, instance: m1, severity: warning}
             exp_annotations:
               summary: "The round trip from m1 (etcd-bad) to its peers takes more than 150ms (p99)."
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#slow-requests"
+              docs: "conditions.md#slow-requests"
   - name: EtcdProposalsFailing
     interval: 1m
     input_series:
@@ -129,7 +129,7 @@ tests:
           - exp_labels: {job: etcd-bad, instance: m1, severity: warning}
             exp_annotations:
               summary: "More than one proposal per second fails on m1 (etcd-bad)."
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#slow-requests"
+              docs: "conditions.md#slow-requests"
   - name: EtcdRequestsFailing
     interval: 1m
     input_series:
@@ -146,7 +146,7 @@ tests:
           - exp_labels: {job: etcd-bad, instance: m1, severity: critical}
             exp_annotations:
               summary: "More than 5% of the requests to m1 (etcd-bad) fail."
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#slow-requests"
+              docs: "conditions.md#slow-requests"
   - name: EtcdDatabaseNearQuota
     interval: 1m
     input_series:
@@ -162,7 +162,7 @@ tests:
           - exp_labels: {job: etcd-bad, instance: m1, severity: warning}
             exp_annotations:
               summary: "The database of m1 (etcd-bad) is above 85% of its quota. etcd rejects writes at 100%."
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#database-size"
+              docs: "conditions.md#database-size"
   - name: EtcdDatabaseGrowing
     interval: 1m
     input_series:
@@ -178,7 +178,7 @@ tests:
           - exp_labels: {job: etcd-bad, instance: m1, severity: warning}
             exp_annotations:
               summary: "At its current growth, the database of m1 (etcd-bad) reaches its quota within 4 hours."
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#database-size"
+              docs: "conditions.md#database-size"
   - name: EtcdDatabaseFragmented
     interval: 1m
     input_series:
@@ -194,4 +194,4 @@ tests:
           - exp_labels: {job: etcd-bad, instance: m1, severity: info}
             exp_annotations:
               summary: "More than half of the database of m1 (etcd-bad) is unused."
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#database-size"
+              docs: "conditions.md#database-size"

@@ -15,7 +15,7 @@ tests:
             exp_annotations:
               summary: "No Quorate daemon is active. Clusters are not being repaired or backed up."
               description: "Run: quorate daemon status"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#daemonstopped"
+              docs: "conditions.md#daemonstopped"
   - name: QuorateQuorumLost
     interval: 1m
     input_series:
@@ -30,7 +30,7 @@ tests:
             exp_annotations:
               summary: "Cluster bad has lost quorum or is unreachable."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#quorumlost"
+              docs: "conditions.md#quorumlost"
   - name: QuorateNoFailureTolerance
     interval: 1m
     input_series:
@@ -45,7 +45,7 @@ tests:
             exp_annotations:
               summary: "Cluster bad loses quorum if one more member fails."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#nofailuretolerance"
+              docs: "conditions.md#nofailuretolerance"
   - name: QuorateMemberUnhealthy
     interval: 1m
     input_series:
@@ -60,7 +60,7 @@ tests:
             exp_annotations:
               summary: "Member m1 of bad is not healthy."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#memberunhealthy"
+              docs: "conditions.md#memberunhealthy"
   - name: QuorateDataMismatch
     interval: 1m
     input_series:
@@ -74,7 +74,7 @@ tests:
             exp_annotations:
               summary: "A member of bad has different data than the others."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#datamismatch"
+              docs: "conditions.md#datamismatch"
   - name: QuorateClusterReplaced
     interval: 1m
     input_series:
@@ -89,12 +89,12 @@ tests:
             exp_annotations:
               summary: "Cluster bad was restored or re-created outside Quorate."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#newlineage"
+              docs: "conditions.md#newlineage"
           - exp_labels: {cluster: empty, reason: HistoryLost, severity: critical}
             exp_annotations:
               summary: "Cluster empty was restored or re-created outside Quorate."
               description: "Run: quorate cluster status -c empty"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#historylost"
+              docs: "conditions.md#historylost"
   - name: QuorateBackupsDiverged
     interval: 1m
     input_series:
@@ -108,7 +108,7 @@ tests:
             exp_annotations:
               summary: "The backups of bad contradict each other or the cluster."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#historyforked"
+              docs: "conditions.md#historyforked"
   - name: QuorateEtcdSlow
     interval: 1m
     input_series:
@@ -122,7 +122,7 @@ tests:
             exp_annotations:
               summary: "Cluster bad is slow."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#diskslow"
+              docs: "conditions.md#diskslow"
   - name: QuorateQuotaFilling
     interval: 1m
     input_series:
@@ -136,7 +136,7 @@ tests:
             exp_annotations:
               summary: "Cluster bad reaches its quota within days."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#quotafilling"
+              docs: "conditions.md#quotafilling"
   - name: QuorateRepairBlocked
     interval: 1m
     input_series:
@@ -151,7 +151,7 @@ tests:
             exp_annotations:
               summary: "Automatic repair of bad is blocked: PAUSED."
               description: "Run: quorate daemon status"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#blocked-repair"
+              docs: "conditions.md#blocked-repair"
   - name: QuorateNotMonitored
     interval: 1m
     input_series:
@@ -165,7 +165,7 @@ tests:
             exp_annotations:
               summary: "Cluster bad has not been probed for a minute. Check the daemon log."
               description: "Run: quorate daemon status"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#notmonitored"
+              docs: "conditions.md#notmonitored"
   - name: QuorateManagerReplaced
     interval: 1m
     input_series:
@@ -179,7 +179,7 @@ tests:
             exp_annotations:
               summary: "This daemon may no longer be the manager of cluster bad."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#stateoutdated"
+              docs: "conditions.md#stateoutdated"
   - name: QuorateSettingsUnconfirmed
     interval: 1m
     input_series:
@@ -193,7 +193,7 @@ tests:
             exp_annotations:
               summary: "The spec of cluster bad weakens its protection without confirmation, so nothing is pruned."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#settingsunconfirmed"
+              docs: "conditions.md#settingsunconfirmed"
   - name: QuorateManagerStarved
     interval: 1m
     input_series:
@@ -207,7 +207,7 @@ tests:
             exp_annotations:
               summary: "Cluster bad cannot be checked, because the daemon gets too little processor time."
               description: "Run: quorate daemon status"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#managerstarved"
+              docs: "conditions.md#managerstarved"
   - name: QuorateStateUnavailable
     interval: 1m
     input_series:
@@ -221,7 +221,7 @@ tests:
             exp_annotations:
               summary: "The daemon of bad cannot reach its state. Repairs and scheduled jobs are suspended."
               description: "Run: quorate daemon status"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#stateunavailable"
+              docs: "conditions.md#stateunavailable"
   - name: QuorateNotificationsFailing
     interval: 1m
     input_series:
@@ -236,7 +236,7 @@ tests:
             exp_annotations:
               summary: "Notifications to bad have been queued for 15 minutes."
               description: "Run: quorate daemon notify-test"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#queued-notifications"
+              docs: "conditions.md#queued-notifications"
   - name: QuorateMemberLagging
     interval: 1m
     input_series:
@@ -251,7 +251,7 @@ tests:
             exp_annotations:
               summary: "Member m1 of bad is 6000 Raft entries behind."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#slow-requests"
+              docs: "conditions.md#slow-requests"
   - name: QuorateAlarm
     interval: 1m
     input_series:
@@ -265,7 +265,7 @@ tests:
             exp_annotations:
               summary: "etcd raised a NOSPACE alarm on m1 of bad."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#alarm"
+              docs: "conditions.md#alarm"
   - name: QuorateDatabaseNearQuota
     interval: 1m
     input_series:
@@ -282,7 +282,7 @@ tests:
             exp_annotations:
               summary: "The database of m1 is above 85% of its quota. etcd rejects writes at 100%."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#database-size"
+              docs: "conditions.md#database-size"
   - name: QuorateCertificateExpiring
     interval: 1m
     input_series:
@@ -296,7 +296,7 @@ tests:
             exp_annotations:
               summary: "The peer certificate of m1 expires within 14 days."
               description: "Run: quorate certs status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#certificateexpiring"
+              docs: "conditions.md#certificateexpiring"
   - name: QuorateBackupStale
     interval: 1m
     input_series:
@@ -310,7 +310,7 @@ tests:
             exp_annotations:
               summary: "The last successful snapshot of bad is more than two days old."
               description: "Run: quorate backup now -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#backupoverdue"
+              docs: "conditions.md#backupoverdue"
   - name: QuorateBackupsMissing
     interval: 1m
     input_series:
@@ -324,7 +324,7 @@ tests:
             exp_annotations:
               summary: "Backups of bad were deleted or overwritten outside Quorate."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#backupsmissing"
+              docs: "conditions.md#backupsmissing"
   - name: QuorateSpoolFull
     interval: 1m
     input_series:
@@ -338,7 +338,7 @@ tests:
             exp_annotations:
               summary: "Archiving of bad has stopped, because the spool is full."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#spoolfull"
+              docs: "conditions.md#spoolfull"
   - name: QuorateJobOverdue
     interval: 1m
     input_series:
@@ -356,7 +356,7 @@ tests:
             exp_annotations:
               summary: "The snapshot job of bad has missed two runs in a row."
               description: "Run: quorate backup schedule list -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#jobfailing"
+              docs: "conditions.md#jobfailing"
   - name: QuorateJobFailing
     interval: 1m
     input_series:
@@ -370,7 +370,7 @@ tests:
             exp_annotations:
               summary: "The snapshot job of bad failed 3 times in a row."
               description: "Run: quorate backup schedule list -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#jobfailing"
+              docs: "conditions.md#jobfailing"
   - name: QuorateDrillFailed
     interval: 1m
     input_series:
@@ -384,7 +384,7 @@ tests:
             exp_annotations:
               summary: "The last restore drill of bad failed."
               description: "Run: quorate dr status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#drillfailed"
+              docs: "conditions.md#drillfailed"
   - name: QuorateRtoMissed
     interval: 1m
     input_series:
@@ -402,7 +402,7 @@ tests:
             exp_annotations:
               summary: "The last restore drill of bad took longer than the RTO objective."
               description: "Run: quorate dr status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#rtomissed"
+              docs: "conditions.md#rtomissed"
   - name: QuorateRpoMissed
     interval: 1m
     input_series:
@@ -419,7 +419,7 @@ tests:
             exp_annotations:
               summary: "The RPO of bad is 1m 30s, above its objective."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#rpomissed"
+              docs: "conditions.md#rpomissed"
   - name: QuorateStoreUnreachable
     interval: 1m
     input_series:
@@ -434,7 +434,7 @@ tests:
             exp_annotations:
               summary: "The backup store of bad is unreachable."
               description: "Run: quorate backup list -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#storeunreachable"
+              docs: "conditions.md#storeunreachable"
   - name: QuorateSecondaryBehind
     interval: 1m
     input_series:
@@ -449,7 +449,7 @@ tests:
             exp_annotations:
               summary: "The secondary store of bad is more than 10 minutes behind."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#secondaryfailing"
+              docs: "conditions.md#secondaryfailing"
   - name: QuorateClockSkew
     interval: 1m
     input_series:
@@ -463,7 +463,7 @@ tests:
           - exp_labels: {cluster: bad, severity: warning}
             exp_annotations:
               summary: "The local clock differs from the backup store of bad. S3 and Azure reject requests at 15 minutes of skew."
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#clockskew"
+              docs: "conditions.md#clockskew"
   - name: QuorateHistoryDiverged
     interval: 1m
     input_series:
@@ -477,7 +477,7 @@ tests:
             exp_annotations:
               summary: "The history of bad diverged from its archive. The earlier history is retained."
               description: "Run: quorate backup status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#newlineage"
+              docs: "conditions.md#newlineage"
   - name: QuorateArchiveBehind
     interval: 1m
     input_series:
@@ -492,7 +492,7 @@ tests:
             exp_annotations:
               summary: "Archiving of bad is more than 5 minutes behind."
               description: "Run: quorate backup status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#archivestalled"
+              docs: "conditions.md#archivestalled"
   - name: QuorateArchiveGap
     interval: 1m
     input_series:
@@ -506,7 +506,7 @@ tests:
             exp_annotations:
               summary: "Revisions of bad are missing from the archive."
               description: "Run: quorate backup status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#archive-gap"
+              docs: "conditions.md#archive-gap"
   - name: QuorateNotProtected
     interval: 1m
     input_series:
@@ -522,4 +522,4 @@ tests:
             exp_annotations:
               summary: "Cluster bad has no snapshot, or has an RPO objective and is not being archived."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#norestorepoint"
+              docs: "conditions.md#norestorepoint"

@@ -95,7 +95,7 @@ podSecurityContext:
 
 # Commands under "kubectl exec" count toward the limit.
 resources:
-  requests: {cpu: 100m, memory: 256Mi}
+  requests: {cpu: 100m, memory: 512Mi}
   limits: {memory: 1Gi}
 
 # The time after which a pod on a lost node is replaced. Kubernetes' default is 300.

@@ -36,7 +36,7 @@ spec:
   {{- range $rules.groups }}
     {{- range .rules }}
       {{- if $.Values.prometheusRule.runbookUrl }}
-        {{- $_ := set .annotations "runbook_url" (regexReplaceAllLiteral "^[^#]+" .annotations.runbook_url $.Values.prometheusRule.runbookUrl) }}
+        {{- $_ := set .annotations "runbook_url" (regexReplaceAllLiteral "^[^#]+" .annotations.docs $.Values.prometheusRule.runbookUrl) }}
       {{- end }}
       {{- $selected := regexReplaceAll "\\b(quorate_\\w+)\\{?" .expr "${0}\x00" }}
       {{- $_ := set . "expr" ($selected | replace "{\x00" (printf "{%s, " $own) | replace "\x00" (printf "{%s}" $own)) }}

@@ -24,8 +24,6 @@ import java.util.stream.Stream;
 /// Checks that every alert and symptom leads to a page that says what to do.
 @Tag("convention")
 class TroubleshootingPagesTest {
-    private static final String INSTALLED_CONDITIONS =
-            "file:///usr/share/doc/quorate/docs/reference/conditions.md";
     private static final String CONDITIONS = "docs/reference/conditions.md";
     private static final String TROUBLESHOOTING = "docs/troubleshooting.md";
     private static final List<String> PARTS =
@@ -108,7 +106,7 @@ class TroubleshootingPagesTest {
     }
 
     private static List<String> linkedEntries(String rule) {
-        List<String> anchors = matches("runbook_url: \"" + INSTALLED_CONDITIONS + "#(.*)\"", rule);
+        List<String> anchors = matches("docs: \"conditions.md#(.*)\"", rule);
         if (!anchors.contains("{{ $labels.reason | toLower }}")) {
             return anchors;
         }

@@ -364,6 +364,14 @@ class HelmChartTest {
     }
 
     @Test
+    void rulesHaveNoLinkByDefault() {
+        JsonNode rules = only(render("-f endpoints -f everything"), "PrometheusRule");
+
+        assertThat(rules.findValuesAsString("runbook_url")).isEmpty();
+        assertThat(rules.findValuesAsString("docs")).contains("conditions.md#quorumlost");
+    }
+
+    @Test
     void rulesLinkToTheConfiguredPage() {
         String page = "https://example.com/conditions.html";
 
