@@ -46,6 +46,7 @@ public sealed interface CertificateStatus {
     /// A pair that was read successfully.
     ///
     /// @param serial formatted by [SerialNumbers#of]
+    /// @param issuer the name of the CA, such as `CN=etcd-ca`
     /// @param names the subject alternative names, in certificate order
     /// @param remaining the time until `notAfter`; negative once expired
     /// @param verdict the renewal status; for a CA, [RenewalPolicy.Verdict#LIMITED_BY_CA] means
@@ -54,6 +55,7 @@ public sealed interface CertificateStatus {
             Kind kind,
             String owner,
             String serial,
+            String issuer,
             Instant notBefore,
             Instant notAfter,
             List<String> names,
@@ -124,6 +126,7 @@ public sealed interface CertificateStatus {
                 kind,
                 owner,
                 SerialNumbers.of(certificate),
+                certificate.getIssuerX500Principal().getName(),
                 start,
                 end,
                 alternativeNames(certificate),
@@ -191,6 +194,7 @@ public sealed interface CertificateStatus {
                 kind,
                 owner,
                 SerialNumbers.of(certificate),
+                certificate.getIssuerX500Principal().getName(),
                 certificate.getNotBefore().toInstant(),
                 end,
                 alternativeNames(certificate),

@@ -47,6 +47,7 @@ class CertificateStatusTest {
                                 Kind.SERVER,
                                 "m1",
                                 SerialNumbers.of(served),
+                                served.getIssuerX500Principal().getName(),
                                 Samples.NOW.minus(Duration.ofHours(1)),
                                 Samples.NOW.plus(LEAF_LIFE),
                                 List.of("127.0.0.1", "localhost"),

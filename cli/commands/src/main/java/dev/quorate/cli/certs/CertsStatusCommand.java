@@ -92,7 +92,9 @@ public final class CertsStatusCommand extends BaseCommand {
             terminal().note("No certificates: the cluster does not use TLS");
             return;
         }
-        var table = new Table("KIND", "OWNER", "SERIAL", "EXPIRES", "REMAINING", "SERVED");
+        var table =
+                new Table("KIND", "OWNER", "SERIAL", "EXPIRES", "REMAINING", "SERVED", "ISSUER")
+                        .fitting(output.format, "ISSUER");
         for (var item : report.items()) {
             var kind = item.status().kind().name().toLowerCase(Locale.ROOT);
             var served = item.served().map(this::served).orElse("");
@@ -111,9 +113,10 @@ public final class CertsStatusCommand extends BaseCommand {
                         serial(usable.serial()),
                         Text.time(usable.notAfter()),
                         remaining,
-                        served);
+                        served,
+                        usable.issuer());
             } else {
-                table.row(kind, item.status().owner(), "unusable", "", "", served);
+                table.row(kind, item.status().owner(), "unusable", "", "", served, "");
             }
         }
         terminal().data(table);

@@ -236,6 +236,7 @@ class ClusterCollectorTest {
                         CertificateStatus.Kind.PEER,
                         "m1",
                         "1",
+                        "CN=ca",
                         Instant.EPOCH,
                         now.plus(left),
                         List.of(),

@@ -326,6 +326,7 @@ class AdoptedStatusTest {
                                 kind,
                                 "m2",
                                 "1",
+                                "CN=ca",
                                 Instant.EPOCH,
                                 now.plus(left),
                                 List.of(),
