@@ -78,6 +78,7 @@ class StoredFormatsTest {
                     "backup.status.StoreInventory$Pruned",
                     "manager.plan.model.RemediationState$Suspensions",
                     "manager.release.ReleaseRecord",
+                    "restore.ScratchSnapshot$KeptLeases",
                     "manager.release.install.BinaryInfoCache$CacheFile",
                     "manager.release.install.DigestPins$PinFile",
                     "manager.release.install.KnownFlags$CachedFlags",

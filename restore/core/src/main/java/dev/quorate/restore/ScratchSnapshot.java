@@ -16,6 +16,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.local.ScratchDirectory;
+import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.replace.ReplacementSnapshot;
@@ -56,7 +57,7 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
     private boolean kept = true;
     private boolean verificationBegun;
     private Optional<RebuildResult> rebuilt = Optional.empty();
-    private List<AssumedLease> assumedLeases = List.of();
+    private List<AssumedLease> assumedLeases;
     private Optional<RestoreChain> chain = Optional.empty();
     private Optional<RestoreVerification> verification = Optional.empty();
 
@@ -73,6 +74,27 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
         this.binaries = binaries;
         this.tool = tool;
         this.file = cluster.state().snapshot(cluster.record().incarnation());
+        this.assumedLeases =
+                leasesFile(cluster, cluster.record().incarnation())
+                        .readIfValid()
+                        .map(KeptLeases::leases)
+                        .orElse(List.of());
+    }
+
+    /// In the snapshot, these leases look like any other. The command that resumes the restore must
+    /// still name them.
+    record KeptLeases(List<AssumedLease> leases) {}
+
+    private static RecordFile<KeptLeases> leasesFile(Cluster cluster, Incarnation incarnation) {
+        Path snapshot = cluster.state().snapshot(incarnation);
+        return new RecordFile<>(
+                snapshot.resolveSibling(incarnation + ".leases.json"), KeptLeases.class);
+    }
+
+    /// Deletes the files that were kept for an incarnation.
+    public static void deleteFiles(Cluster cluster, Incarnation incarnation) throws IOException {
+        Files.deleteIfExists(cluster.state().snapshot(incarnation));
+        Files.deleteIfExists(leasesFile(cluster, incarnation).path());
     }
 
     /// Builds and verifies a new snapshot, and begins to compute its checksum.
@@ -121,7 +143,7 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
         SnapshotRebuilder.requireSpace(plan, scratch, scratch);
     }
 
-    /// Returns the leases to which [#build] has given the default TTL.
+    /// Returns the leases to which [#build] has given the default TTL, also in an earlier command.
     public List<AssumedLease> assumedLeases() {
         return assumedLeases;
     }
@@ -194,6 +216,9 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
         if (checksum != null) {
             throw new IllegalStateException("a resumed restore could not check the snapshot");
         }
+        if (!assumedLeases.isEmpty()) {
+            leasesFile(cluster, incarnation).write(new KeptLeases(assumedLeases));
+        }
         DurableFiles.rename(file, cluster.state().snapshot(incarnation));
         file = cluster.state().snapshot(incarnation);
         kept = true;
@@ -202,7 +227,7 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
 
     @Override
     public void delete(Incarnation incarnation) throws IOException {
-        Files.deleteIfExists(cluster.state().snapshot(incarnation));
+        deleteFiles(cluster, incarnation);
         cluster.state().announceSnapshot(incarnation, false);
     }
 

@@ -3,6 +3,7 @@ package dev.quorate.tests.local.restores;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.tests.support.CommandRun;
+import dev.quorate.tests.support.CreatedCluster;
 import dev.quorate.tests.support.Quorate;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -16,9 +17,11 @@ import java.nio.file.Path;
 class ExpiringKeysIT {
     @RegisterExtension final Quorate quorate = Quorate.forEachTest();
 
+    private CreatedCluster cluster;
+
     @BeforeEach
     void createCluster() {
-        quorate.create("prod", 1, "3.6.16");
+        cluster = quorate.create("prod", 1, "3.6.16");
     }
 
     private CommandRun run(String command) {
@@ -53,6 +56,28 @@ class ExpiringKeysIT {
         etcdctl("del /data/2 /data/5");
         assertThat(run("backup now -c prod").expect(3).err())
                 .containsIgnoringWhitespaces("1 now, 4 in backup");
+    }
+
+    @Test
+    void resumedRestoreStillNamesARevivedLock() throws Exception {
+        etcdctl("put /data value");
+        String lease = grantLease();
+        etcdctl("put /lock held --lease=" + lease);
+        etcdctl("del /data");
+        etcdctl("lease revoke " + lease);
+        run("backup now -c prod").expect(0);
+        String restore = "restore run -c prod --before-delete /data --in-place --confirm prod";
+        var killed = quorate.start(restore.split(" "));
+        assertThat(
+                        killed.awaitCondition(
+                                () -> cluster.hasCompletedStep("QuarantineData", "prod-1")))
+                .as(killed.errors())
+                .isTrue();
+        killed.kill();
+
+        assertThat(run(restore).expect(0).err())
+                .containsIgnoringWhitespaces("resumes the restore", "lasts 1h; its keys: /lock");
+        assertThat(cluster.directory().resolve("scratch")).isEmptyDirectory();
     }
 
     @Test

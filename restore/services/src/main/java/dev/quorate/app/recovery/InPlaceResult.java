@@ -27,7 +27,6 @@ import java.util.Optional;
 /// @param recovered present for a quorum recovery, unless it was resumed
 /// @param usersAndRolesLoss how the users and roles may differ from those of the target; empty if
 ///   an earlier command has chosen the data
-/// @param assumedLeases empty if an earlier command has built the snapshot
 /// @param remaining the commands that the owner of an adopted cluster still has to run
 public record InPlaceResult(
         String cluster,

@@ -9,7 +9,6 @@ import dev.quorate.restore.ScratchSnapshot;
 import dev.quorate.restore.install.RestoreTool;
 
 import java.io.IOException;
-import java.nio.file.Files;
 
 /// Removes the files that a restore has left, before their cluster is destroyed.
 public final class RestoreLeftovers implements RestoreCleanup {
@@ -26,7 +25,7 @@ public final class RestoreLeftovers implements RestoreCleanup {
         if (record.state() == ClusterRecord.State.BOOTSTRAPPING) {
             Restorer.removePartialFiles(cluster, binaries);
         }
-        Files.deleteIfExists(cluster.state().snapshot(record.incarnation()));
+        ScratchSnapshot.deleteFiles(cluster, record.incarnation());
         if (record.state() == ClusterRecord.State.RESTORING) {
             new ScratchSnapshot(cluster, binaries, restoreTool).removePartialFiles(cluster.spec());
         }
