@@ -38,7 +38,7 @@ Generated ${Text.time(facts.at())} by Quorate ${facts.toolVersion()}. Regenerate
 @endif
 @if(facts.backups().window().isPresent())
 !{var window = facts.backups().window().get();}
-| Recovery window | revisions ${window.first()} to ${window.last()}, until ${Text.time(window.until())} |
+| Recovery window | revisions ${window.first()} to ${window.last()}, until ${Text.time(window.end())} |
 @else
 | Recovery window | unknown |
 @endif

@@ -70,7 +70,7 @@ public record RecoveryWindow(
 
     /// Revisions that can be restored.
     ///
-    /// @param bases the revisions of the snapshots in this range, ascending
+    /// @param bases the revision of each snapshot in this range, ascending
     /// @param start the first restorable point in time: when the first of the snapshots was taken
     /// @param until when the last revision was received, or when its snapshot was taken
     /// @param end the last restorable point in time; after `until` if a later snapshot found no
@@ -268,7 +268,7 @@ public record RecoveryWindow(
         Range farthest = first;
         Range oldest = first;
         Instant end = first.end();
-        var bases = new TreeSet<Long>();
+        var bases = new ArrayList<Long>();
         for (Range range : adjacent) {
             if (range.last() > farthest.last()) {
                 farthest = range;
@@ -281,7 +281,7 @@ public record RecoveryWindow(
         }
         return new Range(
                 new RevisionRange(first.lineage(), first.first(), farthest.last()),
-                List.copyOf(bases),
+                bases.stream().sorted().toList(),
                 oldest.start(),
                 farthest.until(),
                 end,

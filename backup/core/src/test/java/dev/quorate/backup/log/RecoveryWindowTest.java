@@ -56,6 +56,17 @@ class RecoveryWindowTest {
     }
 
     @Test
+    void countsEachSnapshotOfAnUnchangedClusterAndEndsWithTheLast() {
+        snapshot(FIRST, 1, -1, 20);
+        snapshot(FIRST, 2, -1, 20);
+
+        RecoveryWindow.Range range = window().latest().orElseThrow();
+
+        assertThat(range.bases()).containsExactly(20L, 20L);
+        assertThat(range.end()).isEqualTo(day(2));
+    }
+
+    @Test
     void stopsAtAGapInTheEarlierLineage() {
         begin(FIRST, 0);
         begin(SECOND, 1);

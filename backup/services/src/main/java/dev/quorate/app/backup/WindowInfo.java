@@ -75,7 +75,8 @@ public record WindowInfo(
     ///
     /// @param confirmedRevision the revision up to which a snapshot confirms every restore in the
     ///   range
-    /// @param snapshots the revisions of the snapshots in the range
+    /// @param until the last restorable point in time
+    /// @param snapshots the revision of each snapshot in the range
     public record Item(
             @JsonUnwrapped RevisionRange revisions,
             long confirmedRevision,
@@ -164,7 +165,7 @@ public record WindowInfo(
                         new Item(
                                 range.revisions(),
                                 evidence.confirmedRevision(range),
-                                range.until(),
+                                range.end(),
                                 range.bases()))
                 .toList();
     }
