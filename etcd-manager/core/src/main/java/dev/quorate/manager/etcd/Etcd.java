@@ -20,6 +20,12 @@ public interface Etcd extends AutoCloseable {
     /// delays the caller by only one deadline.
     EndpointProbe probe(Endpoint endpoint, Duration deadline) throws InterruptedException;
 
+    /// Returns whether this machine is so short of processor time that a timeout may be its own
+    /// fault.
+    default boolean machineOverloaded() {
+        return false;
+    }
+
     /// Lists the members. Linearizable listing exists since 3.5; 3.4 always answers from its local
     /// state. `barrier` therefore first makes a linearizable read on the same member, which brings
     /// that state up to date.

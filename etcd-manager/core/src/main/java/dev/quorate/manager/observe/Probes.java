@@ -10,7 +10,8 @@ import java.time.Duration;
 
 /// Makes the calls of an observation, and retries a failed call once. On a busy machine, the first
 /// attempt can spend its whole deadline on the connection, or waiting for a processor. A load
-/// balancer may also have chosen a member that is down.
+/// balancer may also have chosen a member that is down. On an overloaded machine, a timeout says
+/// little about the member, so the retry gets much more time.
 ///
 /// @param retry the deadline of the second attempt; zero for a control loop, whose next observation
 ///   is the retry
@@ -22,6 +23,9 @@ public record Probes(Etcd etcd, Duration retry) {
     /// The time that a member gets before it is reported as not responding.
     public static final Duration CONFIRM = Duration.ofSeconds(5);
 
+    /// The deadline of a retry on an overloaded machine.
+    static final Duration PATIENT = Duration.ofSeconds(20);
+
     EndpointProbe probe(Endpoint endpoint, Duration deadline) throws InterruptedException {
         var first = etcd.probe(endpoint, deadline);
         if (retry.isZero()
@@ -29,13 +33,20 @@ public record Probes(Etcd etcd, Duration retry) {
                 || first.status().filter(EndpointProbe.Status::learner).isPresent()) {
             return first;
         }
-        EndpointProbe second = laterAnswer(first, etcd.probe(endpoint, retry));
+        EndpointProbe second = laterAnswer(first, etcd.probe(endpoint, retryAfter(first.kind())));
         if (retry.compareTo(deadline) > 0 && waitedForLeader(second)) {
             // The status is from the start of the long wait. A member that was just cut off has
             // forgotten its leader since then, and a slow one has not.
             return laterAnswer(second, etcd.probe(endpoint, deadline));
         }
         return second;
+    }
+
+    private Duration retryAfter(EtcdException.Kind failure) {
+        if (failure == EtcdException.Kind.DEADLINE && etcd.machineOverloaded()) {
+            return PATIENT;
+        }
+        return retry;
     }
 
     private static EndpointProbe laterAnswer(EndpointProbe earlier, EndpointProbe later) {
@@ -55,7 +66,7 @@ public record Probes(Etcd etcd, Duration retry) {
             if (retry.isZero() || failed.kind() != EtcdException.Kind.DEADLINE) {
                 throw failed;
             }
-            return etcd.members(endpoint, barrier, retry);
+            return etcd.members(endpoint, barrier, retryAfter(failed.kind()));
         }
     }
 }

@@ -21,6 +21,7 @@ class ProbesTest {
     private static final MemberId LEADER = new MemberId(2);
 
     private Duration elapsed = Duration.ZERO;
+    private boolean overloaded;
 
     @Test
     void memberThatWasJustCutOffReportsNoLeader() throws InterruptedException {
@@ -38,13 +39,24 @@ class ProbesTest {
         assertThat(elapsed).isEqualTo(DEADLINE.plus(Probes.CONFIRM));
     }
 
+    @Test
+    void overloadedMachineWaitsLongerForTheSecondAnswer() throws InterruptedException {
+        overloaded = true;
+
+        assertThat(leaderIfForgottenAfter(Duration.ZERO)).isEmpty();
+        assertThat(elapsed).isEqualTo(DEADLINE.plus(Probes.PATIENT));
+    }
+
     private Optional<MemberId> leaderIfForgottenAfter(Duration time) throws InterruptedException {
         var etcd =
                 (Etcd)
                         Proxy.newProxyInstance(
                                 Etcd.class.getClassLoader(),
                                 new Class<?>[] {Etcd.class},
-                                (_, _, arguments) -> timeOut((Duration) arguments[1], time));
+                                (_, method, arguments) ->
+                                        method.getName().equals("machineOverloaded")
+                                                ? overloaded
+                                                : timeOut((Duration) arguments[1], time));
         EndpointProbe probe =
                 new Probes(etcd, Probes.CONFIRM).probe(new Endpoint("127.0.0.1", 2379), DEADLINE);
         return probe.status().orElseThrow().leader();

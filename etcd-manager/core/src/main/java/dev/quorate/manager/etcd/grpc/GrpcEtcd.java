@@ -2,6 +2,7 @@ package dev.quorate.manager.etcd.grpc;
 
 import com.google.protobuf.ByteString;
 
+import dev.quorate.ProcessorTime;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
@@ -89,6 +90,11 @@ public final class GrpcEtcd implements Etcd {
         } catch (EtcdException e) {
             return EndpointProbe.unanswered(GrpcFailures.reason(e), e.kind());
         }
+    }
+
+    @Override
+    public boolean machineOverloaded() {
+        return ProcessorTime.SYSTEM.starved();
     }
 
     @Override

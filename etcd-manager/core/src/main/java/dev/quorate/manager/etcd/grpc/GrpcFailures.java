@@ -1,6 +1,7 @@
 package dev.quorate.manager.etcd.grpc;
 
 import dev.quorate.ErrorText;
+import dev.quorate.ProcessorTime;
 import dev.quorate.Text;
 import dev.quorate.certs.Tls;
 import dev.quorate.manager.etcd.Endpoint;
@@ -164,11 +165,7 @@ final class GrpcFailures {
     private static String message(
             String where, String call, Duration deadline, EtcdException.Kind kind, Status status) {
         return switch (kind) {
-            case DEADLINE ->
-                    status.getCode() == Status.Code.DEADLINE_EXCEEDED
-                            ? "%s: %s timed out after %s"
-                                    .formatted(where, call, Text.duration(deadline))
-                            : "%s: %s: %s".formatted(where, call, errorText(status));
+            case DEADLINE -> timeout(where, call, deadline, status);
             case UNREACHABLE -> "cannot reach %s: %s".formatted(where, errorText(status));
             case UNTRUSTED, SERVER_CERTIFICATE_EXPIRED, TLS_FILES ->
                     "%s: %s".formatted(where, tlsFailure(status));
@@ -177,6 +174,15 @@ final class GrpcFailures {
             case UNSUPPORTED ->
                     "%s: %s is not supported by this etcd version".formatted(where, call);
         };
+    }
+
+    private static String timeout(String where, String call, Duration deadline, Status status) {
+        String text =
+                status.getCode() == Status.Code.DEADLINE_EXCEEDED
+                        ? "%s: %s timed out after %s"
+                                .formatted(where, call, Text.duration(deadline))
+                        : "%s: %s: %s".formatted(where, call, errorText(status));
+        return ProcessorTime.SYSTEM.starved() ? text + ", while this machine was overloaded" : text;
     }
 
     /// Describes a TLS failure. The JDK's own text for a certificate outside its validity is only
