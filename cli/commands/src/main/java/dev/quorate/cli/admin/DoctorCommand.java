@@ -38,9 +38,9 @@ import java.util.function.Consumer;
                 + " data directory, disk space, fsync latency and the clock. Commands that add a"
                 + " member run these checks automatically. On the hosts of an adopted cluster, only"
                 + " SSH and sudo are checked.",
-            "With -c, also lists what the cluster still lacks for production, each as a note with"
-                + " its commands, and checks the CA and the etcd version of an adopted cluster. A"
-                + " note does not change the exit code.",
+            "With -c, also reports the verdict of cluster status, lists what the cluster still"
+                + " lacks for production, each as a note with its commands, and checks the CA and"
+                + " the etcd version of an adopted cluster. A note does not change the exit code.",
             "Makes no lasting changes. Exits with 3 if there are warnings, with 4 if a check fails,"
                     + " and with 15 if SSH or sudo fails."
         },

@@ -2,16 +2,20 @@ package dev.quorate.app.doctor;
 
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
 import dev.quorate.app.host.CheckResult;
 import dev.quorate.app.host.CheckStatus;
 import dev.quorate.app.host.Thresholds;
 import dev.quorate.app.jobs.DaemonIdentities;
+import dev.quorate.app.status.StatusService;
+import dev.quorate.app.status.model.ClusterStatus;
+import dev.quorate.app.status.model.Health;
 import dev.quorate.backup.format.CompressionLibrary;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.control.AdoptedCluster;
-import dev.quorate.manager.control.ManagedCluster;
+import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.spec.local.PortChooser;
@@ -23,6 +27,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 
 /// Checks whether this machine can run etcd clusters. Makes no lasting changes.
@@ -50,6 +55,7 @@ public final class Doctor {
     private final InstantSource clock;
     private final DaemonIdentities identities;
     private final StoreOpener stores;
+    private final StatusService statuses;
 
     public Doctor(
             Clusters clusters,
@@ -57,7 +63,9 @@ public final class Doctor {
             PortChooser ports,
             InstantSource clock,
             DaemonIdentities identities,
-            StoreOpener stores) {
+            StoreOpener stores,
+            StatusService statuses) {
+        this.statuses = statuses;
         this.stores = stores;
         this.clusters = clusters;
         this.machine = machine;
@@ -76,15 +84,31 @@ public final class Doctor {
         }
     }
 
-    /// Checks the CA and the etcd versions of an adopted cluster. Returns no results for a managed
-    /// one.
+    /// Returns the verdict of a cluster's status and, if it is adopted, checks its CA and its etcd
+    /// versions.
     public List<CheckResult> outlook(String name) throws IOException, InterruptedException {
+        var results = new ArrayList<CheckResult>();
+        results.add(health(name));
         try (var cluster = clusters.open(name)) {
-            return switch (cluster) {
-                case ManagedCluster _ -> List.of();
-                case AdoptedCluster adopted -> OutlookCheck.run(adopted);
-            };
+            if (cluster instanceof AdoptedCluster adopted) {
+                results.addAll(OutlookCheck.run(adopted));
+            }
         }
+        return results;
+    }
+
+    private CheckResult health(String name) throws IOException, InterruptedException {
+        ClusterStatus status = statuses.status(name, Cluster.STATUS_TIMEOUT);
+        if (status.health() == Health.HEALTHY) {
+            return CheckResult.ok("cluster status", "healthy", "healthy");
+        }
+        String health = status.health().name().toLowerCase(Locale.ROOT);
+        return new CheckResult(
+                "cluster status",
+                status.health() == Health.DEGRADED ? CheckStatus.WARNING : CheckStatus.FAILED,
+                health + ": " + status.incidents().getFirst().summary(),
+                "healthy",
+                Subcommand.CLUSTER_STATUS.on(name));
     }
 
     /// Returns the items of the [ProductionChecklist] that apply to a cluster.

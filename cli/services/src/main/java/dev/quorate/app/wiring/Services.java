@@ -204,7 +204,8 @@ public final class Services {
     }
 
     public Doctor doctor() {
-        return new Doctor(clusters, machine(), freePorts(), clock(), daemonIdentities(), stores);
+        return new Doctor(
+                clusters, machine(), freePorts(), clock(), daemonIdentities(), stores, status());
     }
 
     public DaemonInstaller daemonInstaller() {
