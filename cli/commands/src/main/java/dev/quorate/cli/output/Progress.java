@@ -22,6 +22,7 @@ public final class Progress implements ProgressListener.Transfer {
     private final MonotonicClock clock;
     private final long startedAt;
     private String label = "";
+    private String lastReport = "";
     private long total;
     private long done;
     private long begunAt;
@@ -50,6 +51,10 @@ public final class Progress implements ProgressListener.Transfer {
             shownAt = clock.nanos() - BAR_NANOS;
         }
         announced = announced && next.equals(label);
+        if (next.equals(lastReport)) {
+            announced = true;
+            printedAt = clock.nanos();
+        }
         label = next;
         total = bytes;
         done = 0;
@@ -66,6 +71,7 @@ public final class Progress implements ProgressListener.Transfer {
     @Override
     public void report(Kind kind, String message) {
         close();
+        lastReport = message;
         err.println(format(kind, ErrorText.plain(message)));
         err.flush();
     }

@@ -47,6 +47,18 @@ class ProgressTest {
     }
 
     @Test
+    void doesNotAnnounceATransferThatANoteHasJustNamed() {
+        try (var progress = progress(false)) {
+            progress.note("Downloading etcd");
+            progress.started("Downloading etcd", 10 * MIB);
+            millisPass(5000);
+            progress.transferred(MIB);
+        }
+
+        assertThat(err.toString().lines()).containsExactly("Downloading etcd");
+    }
+
+    @Test
     void repeatsTheProgressOfALongTransferWithoutATerminal() {
         try (var progress = progress(false)) {
             progress.started("storing", 100 * MIB);
