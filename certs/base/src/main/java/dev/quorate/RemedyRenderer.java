@@ -10,6 +10,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Completes a [Remedy], so that its commands run as printed.
@@ -18,10 +19,12 @@ import java.util.stream.Stream;
 /// recovery kit, spells out the running command, and removes repeats. A remedy can be rendered
 /// again by a caller that knows more.
 ///
+/// @param variables the assignments that select the state, if the reader's shell may lack them
 /// @param keys the key for the backups of the named cluster
 /// @param running the command whose output has the remedy; empty in the daemon
 public record RemedyRenderer(
         Place place,
+        List<String> variables,
         Function<String, NeededKey> keys,
         Access access,
         Optional<RunningCommand> running) {
@@ -76,7 +79,8 @@ public record RemedyRenderer(
 
     /// Returns a renderer that knows only where Quorate is running.
     public static RemedyRenderer at(Place place) {
-        return new RemedyRenderer(place, _ -> NeededKey.UNENCRYPTED, Access.NONE, Optional.empty());
+        return new RemedyRenderer(
+                place, List.of(), _ -> NeededKey.UNENCRYPTED, Access.NONE, Optional.empty());
     }
 
     /// Asks for an identity if the backups are encrypted. A later renderer may know better.
@@ -85,7 +89,12 @@ public record RemedyRenderer(
     }
 
     public RemedyRenderer withKey(NeededKey key) {
-        return new RemedyRenderer(place, _ -> key, access, running);
+        return new RemedyRenderer(place, variables, _ -> key, access, running);
+    }
+
+    /// @param assignments quoted words, such as `QUORATE_HOME=/srv/quorate`
+    public RemedyRenderer withVariables(List<String> assignments) {
+        return new RemedyRenderer(place, assignments, keys, access, running);
     }
 
     public Remedy render(Remedy remedy) {
@@ -121,11 +130,25 @@ public record RemedyRenderer(
 
     private RemedyStep complete(RemedyStep step) {
         return switch (step.kind()) {
-            case QUORATE -> withAccess(step);
+            case QUORATE -> forAnotherShell(withAccess(step));
+            case RERUN -> forAnotherShell(step);
             case REPEAT -> repeated("quorate", step);
-            case REPEAT_AS_ROOT -> repeated("sudo quorate", step);
-            case SHELL, RERUN, CHECK -> step;
+            // sudo drops the shell's variables.
+            case REPEAT_AS_ROOT -> repeated("sudo " + assignments() + "quorate", step);
+            case SHELL, CHECK -> step;
         };
+    }
+
+    /// The shell that has started the running command already has its variables.
+    private RemedyStep forAnotherShell(RemedyStep step) {
+        if (running.isPresent() || !step.text().startsWith("quorate ")) {
+            return step;
+        }
+        return step.withText(assignments() + step.text());
+    }
+
+    private String assignments() {
+        return variables.stream().map(each -> each + " ").collect(Collectors.joining());
     }
 
     private RemedyStep repeated(String program, RemedyStep step) {
@@ -158,7 +181,8 @@ public record RemedyRenderer(
                 && !arguments.contains("--trust")) {
             arguments.addAll(access.trust());
         }
-        return step.withArguments(arguments);
+        // An unchanged step keeps the variables that an earlier renderer has put before it.
+        return arguments.equals(step.arguments()) ? step : step.withArguments(arguments);
     }
 
     private boolean inheritsStore(RemedyStep step) {

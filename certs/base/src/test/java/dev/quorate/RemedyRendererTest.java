@@ -17,6 +17,7 @@ class RemedyRendererTest {
     private static final RemedyRenderer GIVEN =
             new RemedyRenderer(
                     Place.SERVER_WITHOUT_UNIT,
+                    List.of(),
                     _ -> NeededKey.UNENCRYPTED,
                     new Access(
                             List.of("--store", "s3://b"),
@@ -33,6 +34,22 @@ class RemedyRendererTest {
                 .containsExactly(
                         "quorate member replace $'a\\x20b\\x3b\\x20rm\\x20x\\x0a' -c prod --with"
                                 + " 'it'\\''s'");
+    }
+
+    @Test
+    void putsTheVariablesOfTheStateOnceBeforeEachCommandOfQuorate() {
+        var renderer = RemedyRenderer.at(Place.SERVER).withVariables(List.of("QUORATE_HOME=/q"));
+        Remedy remedy =
+                Subcommand.BACKUP_LIST
+                        .on("prod")
+                        .then(Remedy.rerun("cluster start -c prod"))
+                        .then(Remedy.shell("df -h"));
+
+        assertThat(renderer.render(renderer.render(remedy)).lines())
+                .containsExactly(
+                        "QUORATE_HOME=/q quorate backup list -c prod",
+                        "QUORATE_HOME=/q quorate cluster start -c prod",
+                        "df -h");
     }
 
     @Test

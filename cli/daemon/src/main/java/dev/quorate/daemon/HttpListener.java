@@ -14,7 +14,6 @@ import dev.quorate.daemon.ListenAddress.At;
 import dev.quorate.daemon.ListenAddress.Off;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.daemon.metrics.MetricsRoutes;
-import dev.quorate.manager.release.Machine;
 import dev.quorate.web.AccessControl;
 import dev.quorate.web.Api;
 import dev.quorate.web.ServerCertificate;
@@ -177,7 +176,7 @@ public final class HttpListener implements AutoCloseable {
             failureLogged = true;
             LOG.atWarn()
                     .addKeyValue("address", text(address))
-                    .addKeyValue("next", Machine.current().remedies().render(otherAddress()).text())
+                    .addKeyValue("next", otherAddress())
                     .log(
                             "cannot serve metrics and the dashboard, retrying: {}",
                             problem.getMessage());

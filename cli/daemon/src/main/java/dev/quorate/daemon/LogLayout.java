@@ -5,6 +5,10 @@ import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
 
 import dev.quorate.ErrorText;
+import dev.quorate.Remedy;
+import dev.quorate.manager.release.Machine;
+
+import org.jspecify.annotations.Nullable;
 
 import tools.jackson.databind.json.JsonMapper;
 
@@ -101,8 +105,15 @@ final class LogLayout extends EncoderBase<ILoggingEvent> {
         var fields = new LinkedHashMap<String, String>();
         var pairs = event.getKeyValuePairs();
         (pairs == null ? List.<org.slf4j.event.KeyValuePair>of() : pairs)
-                .forEach(pair -> fields.put(pair.key, String.valueOf(pair.value)));
+                .forEach(pair -> fields.put(pair.key, fieldText(pair.value)));
         return fields;
+    }
+
+    private static String fieldText(@Nullable Object value) {
+        if (value instanceof Remedy remedy) {
+            return Machine.current().remedies().render(remedy).text();
+        }
+        return String.valueOf(value);
     }
 
     private String error(ILoggingEvent event) {

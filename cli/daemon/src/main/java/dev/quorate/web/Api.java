@@ -17,6 +17,7 @@ import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.app.status.LiveStatus;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.release.Machine;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -52,7 +53,8 @@ public record Api(Services services, LiveStatus live, ActivityService activity) 
     }
 
     static Response json(int status, Object result) {
-        return Response.of(status, JSON, ResultJson.mapper().writeValueAsBytes(result));
+        var tree = ResultJson.tree(result, Machine.current().remedies());
+        return Response.of(status, JSON, ResultJson.mapper().writeValueAsBytes(tree));
     }
 
     @Override

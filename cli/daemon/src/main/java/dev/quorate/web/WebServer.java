@@ -6,6 +6,7 @@ import dev.quorate.Text;
 import dev.quorate.app.ErrorResult;
 import dev.quorate.app.Errors;
 import dev.quorate.app.activity.RequestBudget;
+import dev.quorate.manager.release.Machine;
 
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -290,6 +291,7 @@ public final class WebServer implements AutoCloseable {
 
     private static Response error(Request request, OperatorException error) {
         var status = Response.status(error);
+        String next = Machine.current().remedies().render(error.remedy()).text();
         var response =
                 Api.covers(request)
                         ? Api.json(status, ErrorResult.of(error))
@@ -297,8 +299,7 @@ public final class WebServer implements AutoCloseable {
                                 status,
                                 "error: %s\nnext:  %s"
                                         .formatted(
-                                                error.problem(),
-                                                error.remedy().text().replace("\n", "\nnext:  ")));
+                                                error.problem(), next.replace("\n", "\nnext:  ")));
         return status == 401 ? response.withHeader("WWW-Authenticate", "Bearer") : response;
     }
 

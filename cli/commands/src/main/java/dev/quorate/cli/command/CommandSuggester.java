@@ -132,8 +132,10 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
 
     private RemedyRenderer renderer(List<String> store, List<String> storeTime) {
         var access = new RemedyRenderer.Access(store, storeTime, identities(), trust());
+        var machine = environment.services().machine();
         return new RemedyRenderer(
-                environment.services().machine().place(),
+                machine.place(),
+                machine.stateVariables(),
                 this::backupKey,
                 access,
                 Optional.of(this));

@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.RemedyRenderer;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.TransferListener;
@@ -146,8 +147,7 @@ public final class DrillJob implements Job {
         if (!recipients().canRead(cluster.recipients())) {
             return Outcome.warning(
                     "the drill did not run: " + DaemonRecipients.NO_IDENTITY,
-                    Machine.current()
-                            .remedies()
+                    RemedyRenderer.at(Machine.current().place())
                             .render(
                                     recipients()
                                             .remedy(

@@ -8,6 +8,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Incident;
+import dev.quorate.manager.release.Machine;
 
 import java.time.Instant;
 import java.util.ArrayList;
@@ -98,7 +99,7 @@ public record Alert(
                     remedy(condition, incident)
                             .orElse(Subcommand.CLUSTER_STATUS.on(check.cluster()));
             boolean command = next.steps().getFirst().kind() != RemedyStep.Kind.CHECK;
-            lines.add((command ? "Run: " : "Next: ") + next.text());
+            lines.add((command ? "Run: " : "Next: ") + text(next));
         }
         incident.impact().ifPresent(impact -> lines.add("Impact: " + impact));
         incident.coverage().ifPresent(coverage -> lines.add("Backups: " + coverage));
@@ -110,6 +111,11 @@ public record Alert(
         annotations.put("description", String.join("\n", lines));
         plan.ifPresent(action -> annotations.put(ACTION, action));
         return annotations;
+    }
+
+    /// Returns the steps for the reader of a notification, who has another shell than the daemon.
+    static String text(Remedy remedy) {
+        return Machine.current().remedies().render(remedy).text();
     }
 
     private static Optional<Remedy> remedy(Condition condition, Incident incident) {

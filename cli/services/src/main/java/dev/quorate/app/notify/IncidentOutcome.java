@@ -42,7 +42,7 @@ record IncidentOutcome(String summary, List<String> details) {
                         .collect(Collectors.joining("; "));
         if (!others.isEmpty()) {
             details.add("Still open: " + others);
-            details.add("Run: " + Subcommand.CLUSTER_STATUS.on(check.cluster()).text());
+            details.add("Run: " + Alert.text(Subcommand.CLUSTER_STATUS.on(check.cluster())));
         }
         return new IncidentOutcome(summary, details);
     }

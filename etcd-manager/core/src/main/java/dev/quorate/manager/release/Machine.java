@@ -2,6 +2,8 @@ package dev.quorate.manager.release;
 
 import dev.quorate.RemedyRenderer;
 import dev.quorate.RemedyStep;
+import dev.quorate.ShellText;
+import dev.quorate.manager.state.etcd.EtcdStateSettings;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,6 +25,16 @@ public record Machine(
         Map<String, String> environment, String osName, String osArch, String userName) {
     /// The unit that `daemon install` writes.
     public static final Path DAEMON_UNIT = Path.of("/etc/systemd/system/quorate.service");
+
+    private static final Path ROOT_STATE = Path.of("/var/lib/quorate");
+
+    private static final List<String> SHARED_STATE_VARIABLES =
+            List.of(
+                    EtcdStateSettings.URL,
+                    EtcdStateSettings.CACERT,
+                    EtcdStateSettings.CERT,
+                    EtcdStateSettings.KEY,
+                    EtcdStateSettings.IDENTITY);
 
     public Machine {
         environment = Map.copyOf(environment);
@@ -57,7 +69,31 @@ public record Machine(
 
     /// Returns the renderer for remedies that are followed on this machine.
     public RemedyRenderer remedies() {
-        return RemedyRenderer.at(place());
+        return RemedyRenderer.at(place()).withVariables(stateVariables());
+    }
+
+    /// Returns the assignments that another shell needs to use the state of this process. None has
+    /// a secret: the credentials of a shared state are paths.
+    public List<String> stateVariables() {
+        return stateVariables(place());
+    }
+
+    List<String> stateVariables(RemedyStep.Place place) {
+        // Each process in a container gets the container's variables.
+        if (place == RemedyStep.Place.CONTAINER) {
+            return List.of();
+        }
+        // The unit may run as another user, but its administrator works as root.
+        Path usual = place == RemedyStep.Place.SERVER_WITH_UNIT ? ROOT_STATE : defaultStateRoot();
+        var assignments = new ArrayList<String>();
+        if (!stateRoot().equals(usual)) {
+            assignments.add("QUORATE_HOME=" + ShellText.quoted(stateRoot().toString()));
+        }
+        for (String name : SHARED_STATE_VARIABLES) {
+            variable(name)
+                    .ifPresent(value -> assignments.add(name + "=" + ShellText.quoted(value)));
+        }
+        return assignments;
     }
 
     public RemedyStep.Place place() {
@@ -91,8 +127,12 @@ public record Machine(
         if (!configured.isEmpty()) {
             return Path.of(configured).toAbsolutePath().normalize();
         }
+        return defaultStateRoot();
+    }
+
+    private Path defaultStateRoot() {
         if (root()) {
-            return Path.of("/var/lib/quorate");
+            return ROOT_STATE;
         }
         String xdg = environment.getOrDefault("XDG_STATE_HOME", "");
         String home = environment.getOrDefault("HOME", System.getProperty("user.home"));

@@ -30,6 +30,37 @@ class MachineTest {
         assertThat(new Machine(Map.of(), osName, osArch, "ops").platform()).hasToString(platform);
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            textBlock =
+                    """
+                    /srv/my state                 | ops     | SERVER_WITHOUT_UNIT | QUORATE_HOME='/srv/my state'
+                    /srv/my state                 | root    | SERVER_WITH_UNIT    | QUORATE_HOME='/srv/my state'
+                    /var/lib/quorate              | ops     | SERVER_WITHOUT_UNIT | QUORATE_HOME=/var/lib/quorate
+                    /var/lib/quorate              | quorate | SERVER_WITH_UNIT    | ""
+                    /var/lib/quorate              | root    | SERVER_WITHOUT_UNIT | ""
+                    /home/a/.local/state/quorate  | ops     | SERVER_WITHOUT_UNIT | ""
+                    /data                         | quorate | CONTAINER           | ""
+                    """)
+    void namesAStateDirectoryThatAnotherShellWouldNotUse(
+            String home, String user, RemedyStep.Place place, String expected) {
+        var variables = Map.of("QUORATE_HOME", home, "HOME", "/home/a");
+        var machine = new Machine(variables, "Linux", "amd64", user);
+
+        assertThat(String.join(" ", machine.stateVariables(place))).isEqualTo(expected);
+    }
+
+    @Test
+    void namesASharedStateAndNoOtherVariable() {
+        var variables = Map.of("QUORATE_STATE", "etcd://a:2379/q", "AWS_SECRET_ACCESS_KEY", "s");
+        var machine = new Machine(variables, "Linux", "amd64", "root");
+
+        assertThat(machine.stateVariables(RemedyStep.Place.SERVER_WITHOUT_UNIT))
+                .containsExactly("QUORATE_STATE=etcd://a:2379/q");
+    }
+
     @Test
     void omitsEnvironmentFromToString() {
         var machine = new Machine(Map.of("SOME_KEY", "secret"), "Linux", "amd64", "ops");
