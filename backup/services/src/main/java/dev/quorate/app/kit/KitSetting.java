@@ -2,6 +2,7 @@ package dev.quorate.app.kit;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -41,7 +42,7 @@ record KitSetting(String name, int start, int valueStart, int end) {
 
     /// A line may have been broken anywhere, also within a name.
     private static final Pattern LABEL =
-            Pattern.compile("#[\\s\\h]++((?:[a-z0-9-]|\\n\\h*+){1,40}):");
+            Pattern.compile("#[\\s\\h]++((?:[\\w\\p{Pd}]|\\n\\h*+){1,40})\\h?:");
 
     /// Returns the settings in their order. Other comments of the same form are not settings.
     static List<KitSetting> findAll(String text) {
@@ -59,8 +60,12 @@ record KitSetting(String name, int start, int valueStart, int end) {
         return settings;
     }
 
+    /// Editors change capitals and hyphens, and a kit without its endpoint names another store. A
+    /// single word must be exact, because a note may well say "Store:".
     private static String nameOf(MatchResult label) {
-        return Spaces.remove(label.group(1));
+        String written = Spaces.remove(label.group(1));
+        String name = written.toLowerCase(Locale.ROOT).replaceAll("[_\\p{Pd}]", "-");
+        return name.contains("-") ? name : written;
     }
 
     static boolean isKnown(String name) {

@@ -86,7 +86,10 @@ public final class RecoveryKit {
         try {
             kit = load(file).orElseThrow(() -> notAKit(file)).kit();
         } catch (UserText.UnreadableException notText) {
-            throw unreadable(file, "it " + notText.reason(), COPY_THE_KIT);
+            throw unreadable(
+                    file,
+                    "it " + notText.reason(),
+                    Remedy.check("check that this is the kit's file, and save it as UTF-8"));
         }
         if (!kit.isComplete()) {
             throw ErrorCode.CREDENTIALS_INVALID.error(
@@ -132,7 +135,11 @@ public final class RecoveryKit {
                     "cannot use the recovery kit %s: %s"
                             .formatted(file, Text.printable(String.valueOf(damaged.getMessage()))),
                     Remedy.check("correct that part in a copy of the file, and pass the copy")
-                            .or(Remedy.check("use another copy of the kit")));
+                            .or(Remedy.check("use another copy of the kit"))
+                            .or(
+                                    Remedy.check(
+                                            "use its intact keys: pass the file with --identity,"
+                                                + " and its settings with --store and --trust")));
         }
     }
 

@@ -94,6 +94,16 @@ class KitParserTest {
         return "Hi Kim,\n\n# note: keep this\n" + text + "\nThanks\n-- \nSam\n";
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"S3-endpoint:", "s3-endpoint :", "s3\u2011endpoint:", "s3_endpoint:"})
+    void readsTheEndpointWhoseNameAnEditorHasChanged(String label) {
+        RecoveryKit kit = inS3("shop");
+        String text = text(kit).replace("s3-endpoint:", label);
+
+        assertThat(text).contains(label);
+        assertThat(parse(text).kit().store()).isEqualTo(kit.store());
+    }
+
     private static List<UnaryOperator<String>> changes(int width) {
         return List.of(
                 text -> text.replace("\n", "\r\n"),
