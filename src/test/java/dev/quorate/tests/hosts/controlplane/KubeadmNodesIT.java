@@ -77,7 +77,7 @@ class KubeadmNodesIT {
                         "file://" + directory,
                         "https://" + first.address(),
                         "https://" + second.address());
-        assertThat(run("doctor -c prod").expect(0).out()).contains("6 checks: 0 failed");
+        assertThat(run("doctor -c prod").expect(0).out()).contains("7 checks: 0 failed");
         assertThat(run("host trust -c prod").expect(0).out())
                 .containsSubsequence("h1", "trusted", "h2", "trusted");
         new ChecklistOperator(quorate, workDirectory, Map.of(), _ -> false)

@@ -119,6 +119,18 @@ class ChecklistIT {
     }
 
     @Test
+    void failsForAClusterWhoseDataIsGone() throws Exception {
+        var cluster = quorate.create("prod", 1, "3.6.16");
+        assertThat(quorate.run("doctor", "-c", "prod").out()).containsPattern("cluster status +OK");
+
+        cluster.process("local-1").kill();
+        Files.move(cluster.dataDirectory("local-1"), directory.resolve("lost"));
+
+        assertThat(quorate.run("doctor", "-c", "prod").expect(4).out())
+                .containsPattern("cluster status +FAILED +critical: ");
+    }
+
+    @Test
     void notesAnOutdatedKitUntilItIsUpdated() throws Exception {
         String store = "--store=file://" + Files.createDirectory(directory.resolve("store"));
         quorate.succeed("cluster", "create", "prod", "--local=1", "--etcd-version=3.6.16", store);

@@ -86,7 +86,7 @@ class NotificationsIT {
             assertThat(own.at("/labels/cluster").asString()).isEqualTo("prod");
             assertThat(own.at("/labels/site").asString()).isEqualTo("zürich");
             assertThat(own.at("/annotations/description").asString())
-                    .startsWith("Run: quorate ")
+                    .startsWith("Run: " + home() + "quorate ")
                     .contains("Impact: writes and linearizable reads fail", "Backups: ");
             assertThat(own.at("/annotations/summary").asString()).contains("quorum is lost");
             // The members can die in the middle of an observation, so only a later one must name
@@ -368,11 +368,13 @@ class NotificationsIT {
         assertThat(found.err())
                 .contains("quorate revert -c prod --deleted /orders/ --revisions 3  #");
         assertThat(advice.getLast())
-                .isEqualTo("quorate kube revert -c prod --deleted --revisions 3-3 --dry-run");
+                .isEqualTo(
+                        home() + "quorate kube revert -c prod --deleted --revisions 3-3 --dry-run");
         String revert = advice.get(advice.size() - 3);
         var preview = quorate.succeed(arguments(revert));
         assertThat(revert)
-                .isEqualTo("quorate revert -c prod --deleted '' --revisions 3-3 --dry-run");
+                .isEqualTo(
+                        home() + "quorate revert -c prod --deleted '' --revisions 3-3 --dry-run");
         assertThat(preview.out() + preview.err()).contains("/orders/", "120");
         assertThat(quorate.run("cluster", "status", "-c", "prod").out()).contains("HEALTHY");
 
@@ -508,6 +510,10 @@ class NotificationsIT {
 
     private void configure(String yaml, Object... values) throws IOException {
         Files.writeString(quorate.stateRoot().resolve("daemon.yaml"), yaml.formatted(values));
+    }
+
+    private String home() {
+        return "QUORATE_HOME=" + quorate.stateRoot() + " ";
     }
 
     private static String[] arguments(String advice) {

@@ -198,7 +198,10 @@ class DashboardIT {
         var command = page.locator("#plan .command code").first().innerText();
         assertThat(etcdctl("get", "--prefix", "/orders/")).isBlank();
 
-        assertThat(command).matches("quorate revert -c shop --deleted /orders/ --revisions \\d+");
+        assertThat(command)
+                .matches(
+                        "QUORATE_HOME=\\S+ quorate revert -c shop --deleted /orders/ --revisions"
+                                + " \\d+");
 
         runInShell(command + " --yes");
 
@@ -207,10 +210,12 @@ class DashboardIT {
                         IntStream.range(0, KEYS).mapToObj(i -> VALUE + i).toList());
     }
 
-    /// Runs a copied command. Its last option stands for the operator's answer to the prompt.
+    /// Runs a copied command in a new shell. Its last option stands for the operator's answer to
+    /// the prompt.
     private static void runInShell(String command) throws Exception {
         var shell = new ProcessBuilder("sh", "-c", command).redirectErrorStream(true);
         shell.environment().putAll(QUORATE.environment());
+        shell.environment().remove("QUORATE_HOME");
         shell.environment().put("PATH", Quorate.binDirectory() + ":" + System.getenv("PATH"));
         var process = shell.start();
         var output = process.inputReader().readAllAsString();
@@ -252,7 +257,9 @@ class DashboardIT {
         assertThat(spike.path("commands")).contains(range);
         String command = range.at("/command/0/text").asString();
         assertThat(command)
-                .matches("quorate revert -c shop --prefix '/.x3cimg[^ <>]*' --revisions \\d+-\\d+");
+                .matches(
+                        "QUORATE_HOME=\\S+ quorate revert -c shop --prefix '/.x3cimg[^ <>]*'"
+                                + " --revisions \\d+-\\d+");
         assertThat(api.page("/clusters/shop/plan" + query).replace("&#39;", "'"))
                 .contains(command, JUNK + " keys")
                 .doesNotContain("<img", VALUE);

@@ -141,7 +141,8 @@ class RemedyTest {
                         + " --identity FILE",
                 "--confirm dev|run the same command with --wait|quorate restore undo -c dev --wait",
                 "--wait|run the same command with --wait|quorate restore undo -c dev --wait",
-                "-y|run the same command with sudo|sudo quorate restore undo -c dev",
+                "-y|run the same command with sudo|sudo QUORATE_HOME=STATE quorate restore undo -c"
+                        + " dev",
                 "''|run the same command with --override x --reason REASON|quorate restore undo -c"
                         + " dev --override x --reason REASON"
             })
@@ -157,7 +158,7 @@ class RemedyTest {
                         .getLast();
 
         assertThat(command.<BaseCommand>getCommand().forSameStore(parse(remedy)).text())
-                .isEqualTo(completed);
+                .isEqualTo(completed.replace("STATE", shell.stateRoot().toString()));
     }
 
     @ParameterizedTest
