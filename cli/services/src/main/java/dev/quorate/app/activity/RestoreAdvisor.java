@@ -549,8 +549,8 @@ final class RestoreAdvisor {
                 boolean ambiguous = unreachable.reason() == ErrorCode.TIME_AMBIGUOUS;
                 String earlier = ambiguous ? "first candidate" : "nearest earlier point";
                 String later = ambiguous ? "last candidate" : "nearest later point";
-                nearest.before().ifPresent(point -> addPlanCommand(earlier, revision(point)));
-                nearest.after().ifPresent(point -> addPlanCommand(later, revision(point)));
+                nearest.before().ifPresent(point -> addNearest(earlier, point));
+                nearest.after().ifPresent(point -> addNearest(later, point));
                 yield new RestoreAdvice(
                         Optional.empty(),
                         Optional.of(new Problem(unreachable.problem())),
@@ -602,6 +602,12 @@ final class RestoreAdvisor {
                         notes);
             }
         };
+    }
+
+    private void addNearest(String role, RestorePreview.Point point) {
+        addPlanCommand(
+                "%s, revision %d (%s)".formatted(role, point.revision(), point.timeText()),
+                revision(point));
     }
 
     private void addPlanCommand(String target, List<String> option) {

@@ -58,14 +58,30 @@ public record RestorePointResolver(
                 || target instanceof RestoreTarget.File)) {
             filter.requireAny();
         }
-        return switch (target) {
-            case RestoreTarget.Snapshot(var id) -> whole(target, filter.named(id));
-            case RestoreTarget.File _ -> whole(target, filter.only());
-            case RestoreTarget.Latest _, RestoreTarget.Newest _ -> latest(target);
-            case RestoreTarget.Revision revision -> revision(revision);
-            case RestoreTarget.Time time -> time(time);
-            case RestoreTarget.BeforeDelete deleted -> beforeDelete(deleted);
-        };
+        Resolution resolution =
+                switch (target) {
+                    case RestoreTarget.Snapshot(var id) -> whole(target, filter.named(id));
+                    case RestoreTarget.File _ -> whole(target, filter.only());
+                    case RestoreTarget.Latest _, RestoreTarget.Newest _ -> latest(target);
+                    case RestoreTarget.Revision revision -> revision(revision);
+                    case RestoreTarget.Time time -> time(time);
+                    case RestoreTarget.BeforeDelete deleted -> beforeDelete(deleted);
+                };
+        return withTimes(resolution);
+    }
+
+    /// Gives the nearest points of a refusal their times.
+    public Resolution withTimes(Resolution resolution) {
+        if (!(resolution instanceof Unreachable refusal)) {
+            return resolution;
+        }
+        return new Unreachable(
+                refusal.failure(),
+                refusal.code(),
+                refusal.problem(),
+                refusal.catalog(),
+                refusal.before().map(point -> point.timed(catalog, log)),
+                refusal.after().map(point -> point.timed(catalog, log)));
     }
 
     /// Refuses a point whose users and roles may be from after the target. Only a restore of the
@@ -350,12 +366,21 @@ public record RestorePointResolver(
                     new Unreachable(
                             Failure.TARGET_UNREACHABLE,
                             outside(before.isPresent() && after.isPresent()),
-                            "cannot restore to %s: the recovery window does not cover that time"
-                                    .formatted(Text.exactTime(target.at())),
+                            "cannot restore to %s: the recovery window does not cover that time%s"
+                                    .formatted(
+                                            Text.exactTime(target.at()), ifInFuture(target.at())),
                             catalog,
                             before,
                             after);
         };
+    }
+
+    /// Returns a clause for a time that has not come yet, which usually has the wrong time zone.
+    private String ifInFuture(Instant time) {
+        Instant now = clock.instant();
+        return time.isAfter(now)
+                ? ", which is in the future (it is now %s)".formatted(Text.time(now))
+                : "";
     }
 
     private Resolution beforeDelete(RestoreTarget.BeforeDelete target)

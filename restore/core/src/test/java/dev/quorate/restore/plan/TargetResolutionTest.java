@@ -178,7 +178,22 @@ class TargetResolutionTest {
         assertThat(refused.after().orElseThrow().revision()).isEqualTo(35);
         assertThat(refused.exception().failure()).isEqualTo(Failure.TARGET_UNREACHABLE);
         assertThat(refused.exception().remedy().text())
-                .contains("--to-revision 20 (2026-01-01T12:03:20Z)", "--to-revision 35");
+                .contains(
+                        "--to-revision 20 (2026-01-01T12:03:20Z)",
+                        "--to-revision 35 (before 2026-01-01T12:06:40Z)");
+    }
+
+    @Test
+    void timeInTheFutureGetsTheLastPoint() throws Exception {
+        shelf.withAGap();
+        Instant future = Instant.parse("2999-01-01T00:00:00Z");
+
+        var refused = unreachable(new RestoreTarget.Time(future, future.toString()));
+
+        assertThat(refused.problem()).contains("which is in the future");
+        assertThat(refused.before().orElseThrow().revision())
+                .isEqualTo(shelf.restorableCatalog().newestRange().orElseThrow().last());
+        assertThat(refused.before().orElseThrow().at()).isPresent();
     }
 
     /// Retention removed the revisions before 29. The following ones were deleted outside Quorate.

@@ -197,9 +197,23 @@ public record RestorePreview(
     public record Nearest(Optional<Point> before, Optional<Point> after) {}
 
     /// A restorable point.
-    public record Point(LineageId lineage, long revision, Optional<Instant> time) {
+    ///
+    /// @param writtenBefore the time of the next snapshot, if the revision's own time is unknown
+    public record Point(
+            LineageId lineage,
+            long revision,
+            Optional<Instant> time,
+            Optional<Instant> writtenBefore) {
+        public Point(LineageId lineage, long revision, Optional<Instant> time) {
+            this(lineage, revision, time, Optional.empty());
+        }
+
+        public String timeText() {
+            return new NearestPoint(lineage, revision, time, writtenBefore).timeText();
+        }
+
         static Point of(NearestPoint point) {
-            return new Point(point.lineage(), point.revision(), point.at());
+            return new Point(point.lineage(), point.revision(), point.at(), point.writtenBefore());
         }
     }
 }

@@ -176,7 +176,7 @@ public final class TargetResolver {
 
     /// The deletion of a Kubernetes object begins before its key is removed.
     private Resolution resolve(ObjectDecoder decoder) throws IOException, InterruptedException {
-        var resolution = resolveInBranch(decoder);
+        var resolution = points().withTimes(resolveInBranch(decoder));
         if (!(resolution instanceof Resolution.Chosen(var point))) {
             return resolution;
         }
