@@ -113,6 +113,11 @@
         </dependency>
         <dependency>
             <groupId>dev.quorate</groupId>
+            <artifactId>quorate-cli-daemon</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.quorate</groupId>
             <artifactId>quorate-cli-commands</artifactId>
             <scope>test</scope>
         </dependency>

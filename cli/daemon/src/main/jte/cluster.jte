@@ -1,6 +1,7 @@
 @import dev.quorate.Remedy
 @import dev.quorate.Subcommand
 @import dev.quorate.Text
+@import dev.quorate.app.status.model.Statement.Topic
 @import java.util.List
 @import java.util.Locale
 @import java.util.Optional
@@ -15,7 +16,7 @@
   @template.heading(frame, entry, false)
   @if(entry.status().isPresent())
     !{var status = entry.status().get();}
-    !{var decisions = status.automation().decision().stream().flatMap(each -> each.all()).filter(each -> !each.healthy()).filter(each -> !status.explains(each)).toList();}
+    !{var decisions = status.openDecisions();}
     <section>@template.facts(Fact.summary(status))</section>
     @if(!status.conditions().isEmpty() || !decisions.isEmpty() || status.operation().isPresent())
       <section id="conditions">
@@ -36,12 +37,11 @@
           </div>
         @endfor
         @if(status.operation().filter(each -> decisions.isEmpty() || !each.user().equals("daemon")).isPresent())
-          !{var operation = status.operation().get();}
-          <p class="notice"><strong>Operation in progress:</strong> <code>${Text.printable(operation.command())}</code> <small>started by ${operation.user()} ${status.protection().ago(operation.since())}</small></p>
+          <p class="notice"><strong>Operation in progress:</strong> ${Text.printable(status.statement(Topic.OPERATION).text())}</p>
         @endif
         @for(var decision : decisions)
           <div class="notice stack">
-            <p><strong>Automatic repair:</strong> ${Text.printable(decision.message())} <small>${decision.label()}, since ${TimeRange.second(decision.since())}</small></p>
+            <p><strong>Daemon:</strong> ${Text.printable(decision.text())} <small>since ${TimeRange.second(decision.since())}</small></p>
             @template.command(status.unlisted(decision.remedy().orElse(Remedy.NONE)))
           </div>
         @endfor
@@ -77,6 +77,16 @@
           </tbody>
         </table>
       @endif
+    </section>
+    <section id="statements">
+      <h2>Status in full</h2>
+      <table>
+        <tbody>
+          @for(var statement : status.statements())
+            <tr><td class="nowrap wide muted">${Fact.heading(statement.topic())}</td><td class="wide">${Text.printable(statement.text())}</td></tr>
+          @endfor
+        </tbody>
+      </table>
     </section>
   @endif
   !{var performance = entry.status().flatMap(each -> each.performance());}

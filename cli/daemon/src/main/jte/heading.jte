@@ -4,7 +4,7 @@
 @param dev.quorate.app.status.LiveStatus.Entry entry
 @param boolean namesCause = true
 !{var verdict = HealthLabel.of(entry, frame.now());}
-!{var staleness = HealthLabel.staleness(entry, frame.now());}
+!{var staleness = entry.staleness(frame.now());}
 <div class="row">
   <h1>${entry.name()}</h1>
   <a id="verdict" href="/clusters/${entry.name()}">@template.state(verdict.mark, verdict.name())</a>

@@ -1,5 +1,6 @@
 @import dev.quorate.Subcommand
 @import dev.quorate.Text
+@import dev.quorate.app.status.model.Statement.Topic
 @param Frame frame
 @param dev.quorate.app.status.LiveStatus.Entry entry
 @param Chart chart
@@ -13,7 +14,10 @@
 @template.layout(frame = frame, content = @`
   @template.heading(frame, entry)
   @if(entry.status().isPresent())
-    <section>@template.facts(Fact.recovery(entry.status().get()))</section>
+    <section>
+      @template.facts(Fact.recovery(entry.status().get()))
+      <p><strong>Recovery:</strong> ${Text.printable(entry.status().get().statement(Topic.WINDOW).text())}</p>
+    </section>
   @endif
   @if(timeline.scannedAt().isEmpty())
     <div class="notice warn stack">

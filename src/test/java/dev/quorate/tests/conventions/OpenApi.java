@@ -28,12 +28,15 @@ import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
+import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -312,6 +315,24 @@ final class OpenApi {
                 }
             }
         }
+        for (Method derived : derivedFields(record)) {
+            String field = derived.getAnnotation(JsonProperty.class).value();
+            properties.set(field, schema(derived.getGenericReturnType()));
+            required.add(field);
+        }
+    }
+
+    /// Returns the methods that add a field to the JSON form of a record.
+    private static List<Method> derivedFields(Class<?> record) {
+        List<Method> accessors =
+                Arrays.stream(record.getRecordComponents())
+                        .map(RecordComponent::getAccessor)
+                        .toList();
+        return Arrays.stream(record.getDeclaredMethods())
+                .filter(method -> method.isAnnotationPresent(JsonProperty.class))
+                .filter(method -> !accessors.contains(method))
+                .sorted(Comparator.comparing(Method::getName))
+                .toList();
     }
 
     private static ObjectNode nullable(ObjectNode schema) {

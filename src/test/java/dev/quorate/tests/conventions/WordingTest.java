@@ -37,6 +37,6 @@ class WordingTest {
                         "ManagedDriver.java",
                         "OldDataExamination.java",
                         // Only avoids printing a word twice.
-                        "StatusView.java");
+                        "DaemonDecision.java");
     }
 }

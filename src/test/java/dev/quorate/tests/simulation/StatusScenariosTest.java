@@ -39,7 +39,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Tests that HEALTHY means healthy and protected, with no objective in the spec.
+/// Tests that HEALTHY means healthy and protected, with no objective in the spec, and that all
+/// front ends say so.
 @Tag("simulation")
 class StatusScenariosTest {
     @Test
@@ -53,15 +54,15 @@ class StatusScenariosTest {
     @Test
     void newClusterWithoutDaemonIsHealthyUntilTwoBackupsAreMissing() throws IOException {
         Story.play(story -> {
-            assertThat(story.expect("healthy").findValuesAsString("reason"))
+            assertThat(FrontEnds.expect(story, "healthy").findValuesAsString("reason"))
                     .containsExactly("DaemonNotRunning");
             story.deployment.application.close();
             story.deployment.site.pass(Duration.ofHours(1));
-            story.expect("healthy");
+            FrontEnds.expect(story, "healthy");
 
             story.deployment.site.pass(Duration.ofMinutes(80));
 
-            story.expect("degraded", "BackupOverdue");
+            FrontEnds.expect(story, "degraded", "BackupOverdue");
             story.day.recover();
         });
     }
@@ -72,7 +73,7 @@ class StatusScenariosTest {
             story.deployment.authEnabled = true;
 
             story.run("backup now").expect(0);
-            story.expect("healthy");
+            FrontEnds.expect(story, "healthy");
         });
     }
 
@@ -80,11 +81,14 @@ class StatusScenariosTest {
     void deniedBackupsAreDegraded() throws IOException {
         Story.play(story -> {
             story.adopt();
-            story.expect("healthy");
+            FrontEnds.expect(story, "healthy");
 
             story.deployment.authEnabled = true;
 
-            assertThat(RemedyJson.text(story.expect("degraded", "BackupsDenied").path("next")))
+            assertThat(
+                            RemedyJson.text(
+                                    FrontEnds.expect(story, "degraded", "BackupsDenied")
+                                            .path("next")))
                     .contains("external.auth");
         });
     }
@@ -95,12 +99,18 @@ class StatusScenariosTest {
             story.deployment.manager.startDaemon();
             try (var _ = story.deployment.unmountStore()) {
                 story.deployment.pass(60);
-                story.expect("healthy");
+                FrontEnds.expect(story, "healthy");
                 story.deployment.pass(90);
-                story.expect("degraded", "ArchiveStalled", "StoreUnreachable");
+                FrontEnds.expect(story, "degraded", "ArchiveStalled", "StoreUnreachable");
+                assertThat(FrontEnds.compare(story))
+                        .contains(
+                                "only if the backup store returns: any point",
+                                "Backups: only if the backup store returns: the latest restorable"
+                                        + " point");
             }
             story.deployment.pass(30);
-            story.expect("healthy");
+            FrontEnds.expect(story, "healthy");
+            assertThat(FrontEnds.compare(story)).doesNotContain("store returns");
         });
     }
 
@@ -114,7 +124,7 @@ class StatusScenariosTest {
             Directories.delete(story.deployment.store().resolve("prod"));
             story.deployment.pass(150);
 
-            story.expect("degraded", "StoreUnreachable");
+            FrontEnds.expect(story, "degraded", "StoreUnreachable");
         });
     }
 
@@ -128,7 +138,8 @@ class StatusScenariosTest {
             rollBack.run();
             story.deployment.pass(40);
             story.run("backup now");
-            String lineage = story.expect("critical", "HistoryLost").path("lineage").asString();
+            String lineage =
+                    FrontEnds.expect(story, "critical", "HistoryLost").path("lineage").asString();
             story.run("backup accept-loss").expect(0);
             Path folder = story.deployment.store().resolve("prod");
             Directories.delete(folder);
@@ -150,7 +161,7 @@ class StatusScenariosTest {
             story.deployment.starved = true;
             var _ = story.deployment.site.cutFromManager(2);
 
-            story.expect("unknown", "ManagerStarved");
+            FrontEnds.expect(story, "unknown", "ManagerStarved");
         });
     }
 
@@ -168,8 +179,7 @@ class StatusScenariosTest {
         });
     }
 
-    private static String nextAfterRefusal(Story story, String reason)
-            throws IOException, InterruptedException {
+    private static String nextAfterRefusal(Story story, String reason) throws Exception {
         ManagerState.open(story.deployment.home())
                 .cluster(Deployment.CLUSTER)
                 .orElseThrow()
@@ -190,11 +200,11 @@ class StatusScenariosTest {
             story.deployment.manager.startDaemon();
             story.deployment.manager.daemon().orElseThrow().freeze(Duration.ofMinutes(5));
             story.deployment.pass(20);
-            assertThat(story.expect("healthy").toString()).contains("is not responding");
+            assertThat(FrontEnds.expect(story, "healthy").toString()).contains("is not responding");
 
             story.deployment.pass(150);
 
-            story.expect("degraded", "ArchiveStalled");
+            FrontEnds.expect(story, "degraded", "ArchiveStalled");
         });
     }
 
@@ -208,7 +218,7 @@ class StatusScenariosTest {
             story.deployment.manager.killDaemon();
             story.run("backup accept-loss").expect(0);
 
-            story.expect("degraded", "NoRestorePoint", "DaemonStopped");
+            FrontEnds.expect(story, "degraded", "NoRestorePoint", "DaemonStopped");
             story.day.recover();
         });
     }
@@ -228,6 +238,8 @@ class StatusScenariosTest {
 
             assertThat(story.run("cluster status").expect(4).out())
                     .contains("uncertain, because backups are missing: ");
+            assertThat(FrontEnds.compare(story))
+                    .contains("uncertain, because backups are missing: ");
         });
     }
 
@@ -240,7 +252,7 @@ class StatusScenariosTest {
             Directories.delete(story.deployment.store().resolve("prod/snapshots"));
             story.deployment.pass(15);
 
-            story.expect("critical", "BackupsMissing");
+            FrontEnds.expect(story, "critical", "BackupsMissing");
             assertThat(story.run("cluster status").out())
                     .doesNotContainPattern("Recovery +any point");
 
@@ -261,7 +273,7 @@ class StatusScenariosTest {
 
             story.run(restore).expect(0);
 
-            story.expect("degraded", "NoRestorePoint");
+            FrontEnds.expect(story, "degraded", "NoRestorePoint");
         });
     }
 
@@ -272,18 +284,21 @@ class StatusScenariosTest {
             story.deployment.manager.startDaemon();
             Runnable rollBack = story.deployment.site.takeDiskImages();
             story.deployment.pass(15);
-            long before = story.expect("healthy").path("revision").asLong();
+            long before = FrontEnds.expect(story, "healthy").path("revision").asLong();
             story.deployment.manager.killDaemon();
 
             rollBack.run();
             story.deployment.pass(40);
 
-            assertThat(story.expect("degraded", "DaemonStopped").path("revision").asLong())
+            assertThat(
+                            FrontEnds.expect(story, "degraded", "DaemonStopped")
+                                    .path("revision")
+                                    .asLong())
                     .isGreaterThan(before);
             story.deployment.manager.startDaemon();
-            story.expect("critical", "HistoryLost");
+            FrontEnds.expect(story, "critical", "HistoryLost");
             story.run("backup accept-loss").expect(0);
-            story.expect("healthy");
+            FrontEnds.expect(story, "healthy");
         });
     }
 
@@ -301,9 +316,9 @@ class StatusScenariosTest {
 
             story.deployment.manager.startDaemon();
 
-            story.expect("degraded", "ContinuityUnverified");
+            FrontEnds.expect(story, "degraded", "ContinuityUnverified");
             story.run("backup accept-loss").expect(0);
-            story.expect("healthy");
+            FrontEnds.expect(story, "healthy");
         });
     }
 
@@ -317,7 +332,7 @@ class StatusScenariosTest {
 
             assertThat(
                             RemedyJson.text(
-                                    story.expect("degraded", "BackupOverdue")
+                                    FrontEnds.expect(story, "degraded", "BackupOverdue")
                                             .at("/conditions/0/remedy")))
                     .contains("quorate backup schedule resume snapshot -c prod");
         });
@@ -334,9 +349,12 @@ class StatusScenariosTest {
             rollBack.run();
             story.deployment.pass(4);
 
-            story.expect("critical", "HistoryLost");
+            FrontEnds.expect(story, "critical", "HistoryLost");
             story.run("backup now");
-            assertThat(RemedyJson.text(story.expect("critical", "HistoryLost").path("next")))
+            assertThat(
+                            RemedyJson.text(
+                                    FrontEnds.expect(story, "critical", "HistoryLost")
+                                            .path("next")))
                     .contains("accept-loss");
         });
     }
@@ -350,7 +368,8 @@ class StatusScenariosTest {
             story.deployment.pass(4);
             assertThat(
                             RemedyJson.text(
-                                    story.expect(
+                                    FrontEnds.expect(
+                                                    story,
                                                     "degraded",
                                                     "MemberUnhealthy",
                                                     "NoFailureTolerance")
@@ -359,7 +378,7 @@ class StatusScenariosTest {
             assertThat(story.run("member replace prod-2").expect(6).err()).contains("is adopted");
             story.deployment.site.kill(3);
             story.deployment.pass(4);
-            story.expect("critical", "QuorumLost", "MemberUnhealthy");
+            FrontEnds.expect(story, "critical", "QuorumLost", "MemberUnhealthy");
         });
     }
 
@@ -369,7 +388,7 @@ class StatusScenariosTest {
             story.run("cluster apply -f " + story.spec(stored -> inZones(stored, "aaabc")))
                     .expect(0);
 
-            story.expect("degraded", "ZoneMajority");
+            FrontEnds.expect(story, "degraded", "ZoneMajority");
             story.day.recover();
             assertThat(story.deployment.serving()).hasSize(3).contains(4, 5);
         });
@@ -381,7 +400,7 @@ class StatusScenariosTest {
             story.run("cluster apply -f " + story.spec(stored -> inZones(stored, "aabbb")))
                     .expect(0);
 
-            story.expect("healthy");
+            FrontEnds.expect(story, "healthy");
         });
     }
 
@@ -389,9 +408,9 @@ class StatusScenariosTest {
     void starvedManagerSaysSoAndReportsNoOutage() throws IOException {
         Story.play(story -> {
             try (var _ = story.deployment.starveManager()) {
-                story.expect("unknown", "ManagerStarved");
+                FrontEnds.expect(story, "unknown", "ManagerStarved");
             }
-            story.expect("healthy");
+            FrontEnds.expect(story, "healthy");
         });
     }
 
@@ -402,7 +421,7 @@ class StatusScenariosTest {
             story.deployment.site.kill(2);
 
             try (var _ = story.deployment.starveManager()) {
-                story.expect("unknown", "Unreachable", "MemberUnhealthy");
+                FrontEnds.expect(story, "unknown", "Unreachable", "MemberUnhealthy");
             }
         });
     }
@@ -463,7 +482,8 @@ class StatusScenariosTest {
             story.run("member maintenance prod-2 --for 1h").expect(0);
             story.run("member stop prod-2").expect(0);
 
-            JsonNode status = story.expect("degraded", "MemberUnhealthy", "NoFailureTolerance");
+            JsonNode status =
+                    FrontEnds.expect(story, "degraded", "MemberUnhealthy", "NoFailureTolerance");
 
             assertThat(status.path("conditions").findValuesAsString("reason"))
                     .contains("RepairPaused", "MemberInMaintenance");
@@ -527,7 +547,10 @@ class StatusScenariosTest {
         Story.play(story -> {
             story.run("member remove prod-3").expect(3);
 
-            assertThat(RemedyJson.text(story.expect("degraded", "MembersMissing").path("next")))
+            assertThat(
+                            RemedyJson.text(
+                                    FrontEnds.expect(story, "degraded", "MembersMissing")
+                                            .path("next")))
                     .contains("cluster scale 3");
         });
     }
@@ -590,7 +613,8 @@ class StatusScenariosTest {
     @Test
     void backupStatusFailsForAGapAfterTheLastRestorePoint() throws IOException {
         Story.play(story -> {
-            var lineage = new LineageId(story.expect("healthy").path("lineage").asString());
+            var lineage =
+                    new LineageId(FrontEnds.expect(story, "healthy").path("lineage").asString());
             SigningKey key =
                     ClusterPki.open(story.deployment.home().resolve("clusters/prod/pki")).signer();
             try (var store = Stores.open(new StoreAddress.Directory(story.deployment.store()))) {
@@ -634,7 +658,7 @@ class StatusScenariosTest {
                             .noneMatch(screen ->
                                     screen.contains("quorate member")
                                             || screen.contains("quorate cluster"));
-                    story.expect("healthy");
+                    FrontEnds.expect(story, "healthy");
                 });
     }
 

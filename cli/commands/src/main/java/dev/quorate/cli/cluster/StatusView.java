@@ -1,33 +1,23 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.Text;
-import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
-import dev.quorate.app.status.model.DaemonDecision;
 import dev.quorate.app.status.model.Health;
 import dev.quorate.app.status.model.Incident;
-import dev.quorate.app.status.model.Performance;
-import dev.quorate.app.status.model.SecondaryReport;
-import dev.quorate.backup.log.RecoveryWindow;
-import dev.quorate.backup.log.RecoveryWindow.Interruption;
-import dev.quorate.backup.schedule.JobType;
-import dev.quorate.backup.status.ArchiverHeartbeat;
+import dev.quorate.app.status.model.Statement.Topic;
 import dev.quorate.cli.cluster.StatusScreen.Rank;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.value.StoreAddressParser;
 import dev.quorate.restore.drill.RestoreReadiness;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
-/// Formats the summary that `cluster status` prints above the member table.
+/// Lays out the summary that `cluster status` prints above the member table.
 ///
 /// @param wide whether to show every line in full, with the cluster ID and the certificate expiry
 /// @param color whether to color the verdict with ANSI escape codes
@@ -48,21 +38,16 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
         screen.add(
                 Rank.ESSENTIAL,
                 "Cluster",
-                "%s (etcd %s, %s%s)"
-                        .formatted(status.name(), status.etcdVersion(), status.mode(), id));
+                "%s (%s%s)".formatted(status.name(), text(Topic.VERSION), id));
         addVerdict(screen);
-        screen.add(Rank.ESSENTIAL, "Quorum", quorum());
-        screen.add(Rank.NOTE, "Database", database());
+        add(screen, Rank.ESSENTIAL, "Quorum", Topic.QUORUM);
+        add(screen, Rank.NOTE, "Database", Topic.DATABASE);
         if (wide || status.performance().isPresent()) {
-            screen.add(
-                    Rank.BACKGROUND,
-                    "Latency",
-                    status.performance()
-                            .map(Performance::summary)
-                            .orElse("unknown: no daemon has measured it in the last 5 minutes"));
+            add(screen, Rank.BACKGROUND, "Latency", Topic.LATENCY);
         }
         addProtection(screen);
-        addAutomation(screen);
+        add(screen, Rank.ESSENTIAL, "Operation", Topic.OPERATION);
+        add(screen, Rank.CONTEXT, "Daemon", Topic.DAEMON);
         addWarnings(screen);
         if (status.health() == Health.HEALTHY) {
             screen.removeUnknown();
@@ -127,75 +112,50 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
     }
 
     private void addProtection(StatusScreen screen) {
-        BackupStatus recovery = status.protection();
-        screen.add(Rank.NOTE, "Backups", backups(status.backup(), recovery));
-        Optional<String> unit = StoreAddressParser.unitOf(status.backup().store());
-        if (unit.isPresent()) {
-            String label =
-                    unit.get().substring(0, 1).toUpperCase(Locale.ROOT) + unit.get().substring(1);
-            screen.add(Rank.BACKGROUND, label, status.backup().protection());
-        }
-        recovery.secondary()
-                .ifPresent(copy ->
-                        screen.add(
-                                Rank.NOTE,
-                                "Secondary",
-                                "%s/%s; %s"
-                                        .formatted(
-                                                copy.store(),
-                                                status.name(),
-                                                copy.currentAsOf().isPresent()
-                                                        ? Text.age(copy.lagSeconds()) + " behind"
-                                                        : "no complete copy recorded")));
-        boolean hasCopy = recovery.secondary().flatMap(SecondaryReport::currentAsOf).isPresent();
-        String proviso = "";
-        if (status.has(Reason.STORE_UNREACHABLE)) {
-            proviso =
-                    hasCopy
-                            ? "see the secondary store; if the primary returns: "
-                            : "only if the backup store returns: ";
-        } else if (status.has(Reason.BACKUPS_MISSING) && recovery.window().latest().isPresent()) {
-            proviso = "uncertain, because backups are missing: ";
-        }
-        screen.add(Rank.CONTEXT, "Recovery", proviso + recovery(recovery));
+        add(screen, Rank.NOTE, "Backups", Topic.BACKUPS);
+        StoreAddressParser.unitOf(status.backup().store())
+                .map(unit -> unit.substring(0, 1).toUpperCase(Locale.ROOT) + unit.substring(1))
+                .ifPresent(label -> add(screen, Rank.BACKGROUND, label, Topic.STORE));
+        add(screen, Rank.NOTE, "Secondary", Topic.SECONDARY);
+        screen.add(Rank.CONTEXT, "Recovery", recovery());
+        Optional<RestoreReadiness> readiness = status.protection().readiness();
         boolean restoresInPlace =
-                recovery.readiness()
+                readiness
                         .map(RestoreReadiness::configured)
                         .orElse(status.spec().can(Capability.REPLACE_DATA));
         if (restoresInPlace || wide) {
-            screen.add(
-                    recovery.readiness().isEmpty() ? Rank.BACKGROUND : Rank.NOTE,
+            add(
+                    screen,
+                    readiness.isEmpty() ? Rank.BACKGROUND : Rank.NOTE,
                     "Preflight",
-                    readiness(recovery));
+                    Topic.PREFLIGHT);
         }
-        archiving(recovery).ifPresent(text -> screen.add(Rank.NOTE, "Archiving", text));
+        add(screen, Rank.NOTE, "Archiving", Topic.ARCHIVING);
         if (wide) {
-            screen.add(
-                    Rank.BACKGROUND,
-                    "Certs",
-                    "earliest expiry "
-                            + status.certs().earliestExpiry().map(Text::time).orElse("unknown"));
+            add(screen, Rank.BACKGROUND, "Certs", Topic.CERTIFICATES);
         }
     }
 
-    private void addAutomation(StatusScreen screen) {
-        status.operation()
-                .ifPresent(operation ->
-                        screen.add(
-                                Rank.ESSENTIAL,
-                                "Operation",
-                                "%s, started by %s at %s"
-                                        .formatted(
-                                                operation.command(),
-                                                operation.user(),
-                                                Text.time(operation.since()))));
-        status.automation()
-                .daemonPid()
-                .ifPresent(pid ->
-                        screen.add(
-                                Rank.CONTEXT,
-                                "Daemon",
-                                "running (pid %d)%s".formatted(pid, decisions())));
+    private String recovery() {
+        String line = text(Topic.WINDOW);
+        if (!text(Topic.RPO).isEmpty()) {
+            line += " (" + text(Topic.RPO) + ")";
+        }
+        if (!text(Topic.DRILL).isEmpty()) {
+            line += "; " + text(Topic.DRILL);
+        }
+        return line;
+    }
+
+    private void add(StatusScreen screen, Rank rank, String label, Topic topic) {
+        String text = text(topic);
+        if (!text.isEmpty()) {
+            screen.add(rank, label, text);
+        }
+    }
+
+    private String text(Topic topic) {
+        return status.statement(topic).text();
     }
 
     private void addWarnings(StatusScreen screen) {
@@ -228,191 +188,5 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
             case DEGRADED -> 33;
             case CRITICAL, UNKNOWN -> 31;
         };
-    }
-
-    private String quorum() {
-        if (status.clusterId().isEmpty()) {
-            return "unknown";
-        }
-        var quorum = status.quorum();
-        var leader =
-                status.members().stream()
-                        .filter(member -> status.leader().filter(member.id()::equals).isPresent())
-                        .findFirst()
-                        .map(member -> "leader " + member.label())
-                        .orElse("no leader");
-        return "%s healthy, %d required, %s%s"
-                .formatted(
-                        status.healthyVoters(),
-                        quorum.required(),
-                        leader,
-                        status.confirmed() ? "" : " (the member list may be stale)");
-    }
-
-    private String database() {
-        var quota = status.quotaBytes();
-        var revision = status.revision().map(Object::toString).orElse("unknown");
-        return status.databaseSize()
-                .map(size ->
-                        quota.isEmpty()
-                                ? "%s, revision %s".formatted(Text.size(size), revision)
-                                : "%s of %s (%d%%), revision %s"
-                                        .formatted(
-                                                Text.size(size),
-                                                Text.size(quota.get()),
-                                                size * 100 / quota.get(),
-                                                revision))
-                .orElse("unknown");
-    }
-
-    static String backups(ClusterStatus.BackupTarget target, BackupStatus recovery) {
-        var last =
-                recovery.newest()
-                        .map(backup ->
-                                "last %s (verified: %s)"
-                                        .formatted(recovery.ago(backup.takenAt()), backup.level()))
-                        .orElse("none recorded");
-        return "%s/%s%s; %s%s"
-                .formatted(
-                        target.store(),
-                        recovery.spec().name(),
-                        target.encrypted() ? ", encrypted" : "",
-                        last,
-                        nextRun(recovery, JobType.SNAPSHOT));
-    }
-
-    static String recovery(BackupStatus recovery) {
-        var objective =
-                recovery.spec()
-                        .objectives()
-                        .rpo()
-                        .map(rpo -> ", objective " + Text.age(rpo))
-                        .orElse("");
-        var text =
-                window(recovery)
-                        + (recovery.newest().isEmpty() && recovery.window().latest().isEmpty()
-                                ? ""
-                                : " (RPO %s%s)".formatted(Text.age(recovery.rpo()), objective));
-        if (recovery.drill().isEmpty() && recovery.spec().drills().isEmpty()) {
-            return text;
-        }
-        var drill =
-                recovery.drill()
-                        .map(last ->
-                                last.problem().isPresent()
-                                        ? "last drill FAILED " + recovery.ago(last.at())
-                                        : "last drill passed %s in %s"
-                                                .formatted(
-                                                        recovery.ago(last.at()),
-                                                        Text.duration(
-                                                                Duration.ofMillis(
-                                                                        last.tookMillis()))))
-                        .orElse("no drill yet");
-        return text + "; " + drill + nextRun(recovery, JobType.DRILL);
-    }
-
-    private static String readiness(BackupStatus recovery) {
-        if (recovery.readiness().isEmpty()) {
-            return "restore in place: not checked yet; the next drill checks it";
-        }
-        RestoreReadiness last = recovery.readiness().get();
-        return "restore in place: %s (checked %s)%s"
-                .formatted(last.verdict(), recovery.ago(last.at()), last.details());
-    }
-
-    private static String window(BackupStatus recovery) {
-        if (recovery.window().latest().isEmpty() || snapshotIsAfterWindow(recovery)) {
-            return recovery.newest()
-                    .map(backup -> "snapshot at revision " + backup.revision())
-                    .orElse("no known restore point");
-        }
-        RecoveryWindow window = recovery.window();
-        int gaps = window.gaps().size();
-        // Only the archive records when a revision was written.
-        return "any %s from %s to %s%s%s%s"
-                .formatted(
-                        recovery.archiver().isPresent() ? "point" : "revision",
-                        Text.time(window.start().orElseThrow()),
-                        recovery.ago(recovery.windowEnd().orElseThrow()),
-                        except(window.interruptions()),
-                        window.endOfEarlierLineages()
-                                .map(end -> ", and earlier points until " + Text.time(end))
-                                .orElse(""),
-                        gaps == 0 ? "" : ", " + Text.count(gaps, "gap") + " in the archive");
-    }
-
-    /// Returns whether the newest snapshot is later than the recovery window, and there is no
-    /// archiver. The window is that of the last listing. Without an archive, nothing links a later
-    /// snapshot to it.
-    private static boolean snapshotIsAfterWindow(BackupStatus recovery) {
-        long last = recovery.window().latest().orElseThrow().last();
-        return recovery.archiver().isEmpty()
-                && recovery.newest().filter(backup -> backup.revision() > last).isPresent();
-    }
-
-    private static String except(List<Interruption> interruptions) {
-        if (interruptions.isEmpty()) {
-            return "";
-        }
-        Interruption last = interruptions.getLast();
-        String period = "from %s to %s".formatted(Text.time(last.from()), Text.time(last.to()));
-        if (interruptions.size() == 1) {
-            return ", except for a restore or rollback " + period;
-        }
-        return ", except for %d restores or rollbacks, the last %s"
-                .formatted(interruptions.size(), period);
-    }
-
-    /// Announces the next run only if a daemon is there to start it.
-    private static String nextRun(BackupStatus recovery, JobType type) {
-        if (!recovery.daemonRunning()) {
-            return "";
-        }
-        return recovery.nextRun(type)
-                .map(next -> ", next in " + Text.age(Duration.between(recovery.now(), next)))
-                .orElse("");
-    }
-
-    /// Describes the archiver, unless it is keeping up or another line already explains its
-    /// absence.
-    static Optional<String> archiving(BackupStatus recovery) {
-        if (recovery.spec().backup().archive().isEmpty()) {
-            return Optional.of("disabled");
-        }
-        var failing = recovery.archiveProblem().isPresent();
-        if (!failing && (recovery.archiving() || !recovery.daemonRunning())) {
-            return Optional.empty();
-        }
-        return Optional.of(
-                (failing ? "FAILING" : "not running")
-                        + recovery.archiver()
-                                .flatMap(ArchiverHeartbeat::currentAsOf)
-                                .map(time ->
-                                        ", %s behind"
-                                                .formatted(
-                                                        Text.age(
-                                                                Duration.between(
-                                                                        time, recovery.now()))))
-                                .orElse("")
-                        + recovery.archivedRevision()
-                                .map(revision -> " (revision " + revision + ")")
-                                .orElse(""));
-    }
-
-    /// Lists the daemon's current actions, waits and refusals. Incidents have their own lines.
-    private String decisions() {
-        return status.automation().decision().stream()
-                .flatMap(DaemonDecision::all)
-                .filter(decision -> !decision.healthy())
-                .filter(decision -> !status.explains(decision))
-                .map(decision -> "; " + describe(decision))
-                .collect(Collectors.joining());
-    }
-
-    private static String describe(DaemonDecision decision) {
-        if (decision.message().startsWith(decision.label())) {
-            return decision.message();
-        }
-        return decision.label() + ": " + decision.message();
     }
 }

@@ -6,6 +6,8 @@ import dev.quorate.NeededKey;
 import dev.quorate.Problem;
 import dev.quorate.app.ResultJson;
 import dev.quorate.app.status.FactReader;
+import dev.quorate.app.status.model.BackupDoubts;
+import dev.quorate.app.status.model.BackupStatements;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.backup.format.LineageId;
@@ -78,13 +80,18 @@ class BackupStatusTest {
             assertThat(recovery.objectiveMissed()).isEqualTo(suspect);
             assertThat(recovery.restorable()).contains("revision " + (suspect ? 30 : 41));
             assertThat(recovery.rpo()).isEqualTo(Duration.ofMinutes(suspect ? 305 : 5));
-            assertThat(
-                            StatusView.backups(
-                                    new ClusterStatus.BackupTarget(
-                                            "s3://etcd-backups", true, "unknown", NeededKey.KIT),
-                                    recovery))
+            var target =
+                    new ClusterStatus.BackupTarget(
+                            "s3://etcd-backups", true, "unknown", NeededKey.KIT);
+            assertThat(statements(recovery).snapshots(target).text())
                     .startsWith(
                             "s3://etcd-backups/dev, encrypted; last " + (suspect ? "5h" : "5m"));
+            assertThat(
+                            List.of(
+                                    statements(recovery).snapshots(target).text(),
+                                    statements(recovery).window().detail(),
+                                    recovery.restorable()))
+                    .allMatch(text -> text.endsWith("the newest backup is suspect") == suspect);
         }
     }
 
@@ -117,6 +124,7 @@ class BackupStatusTest {
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
+                        BackupDoubts.NONE,
                         now);
 
         assertThat(recovery.rpo()).hasHours(5);
@@ -159,11 +167,12 @@ class BackupStatusTest {
                             Optional.empty(),
                             Optional.empty(),
                             Optional.empty(),
+                            BackupDoubts.NONE,
                             now);
 
             assertThat(ResultJson.mapper().writeValueAsString(recovery))
                     .contains("\"archiving\":false");
-            assertThat(StatusView.archiving(recovery)).contains("FAILING (revision 41)");
+            assertThat(statements(recovery).archiving().text()).isEqualTo("FAILING (revision 41)");
             assertThat(recovery.archiveProblem().map(Problem::text))
                     .contains(new Problem("the store does not answer").text());
         }
@@ -248,9 +257,11 @@ class BackupStatusTest {
                             Optional.empty(),
                             Optional.empty(),
                             Optional.empty(),
+                            BackupDoubts.NONE,
                             now);
 
-            assertThat(StatusView.recovery(recovery)).contains("to 20m ago", "RPO 20m");
+            assertThat(statements(recovery).window().text()).contains("to 20m ago");
+            assertThat(statements(recovery).rpo().text()).contains("RPO 20m");
         }
     }
 
@@ -304,9 +315,10 @@ class BackupStatusTest {
                             Optional.empty(),
                             Optional.empty(),
                             Optional.empty(),
+                            BackupDoubts.NONE,
                             now);
 
-            assertThat(StatusView.recovery(recovery)).contains(", 2 gaps in the archive");
+            assertThat(statements(recovery).window().text()).contains(", 2 gaps in the archive");
         }
     }
 
@@ -360,5 +372,9 @@ class BackupStatusTest {
                 ArchiverStatus.Uploads.NONE,
                 false,
                 Optional.empty());
+    }
+
+    private static BackupStatements statements(BackupStatus backups) {
+        return new BackupStatements(backups, List.of());
     }
 }

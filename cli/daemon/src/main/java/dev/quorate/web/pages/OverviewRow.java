@@ -3,12 +3,10 @@ package dev.quorate.web.pages;
 import dev.quorate.Text;
 import dev.quorate.app.activity.BackupDay;
 import dev.quorate.app.status.LiveStatus;
-import dev.quorate.app.status.model.Incident;
 
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
 
 /// One cluster on the overview.
 ///
@@ -19,16 +17,8 @@ record OverviewRow(
             Comparator.comparing(OverviewRow::verdict).thenComparing(row -> row.entry().name());
 
     static OverviewRow of(LiveStatus.Entry entry, List<BackupDay> days, Instant now) {
-        var conditions =
-                entry.status().stream()
-                        .flatMap(status -> status.incidents().stream())
-                        .filter(incident -> incident.first().needsAttention())
-                        .map(Incident::summary);
-        var causes =
-                Stream.concat(HealthLabel.staleness(entry, now).stream(), conditions)
-                        .distinct()
-                        .map(Text::printable);
-        return new OverviewRow(entry, HealthLabel.of(entry, now), causes.toList(), days);
+        List<String> causes = entry.findings(now).stream().map(Text::printable).toList();
+        return new OverviewRow(entry, HealthLabel.of(entry, now), causes, days);
     }
 
     /// Says in words what the strip of backup results shows.

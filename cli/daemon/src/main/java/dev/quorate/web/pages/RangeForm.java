@@ -17,8 +17,8 @@ record RangeForm(TimeField since, TimeField until, String prefix, Optional<Strin
     }
 
     static RangeForm of(Request request, Instant now) {
-        TimeField since = TimeField.parse(request.parameter("since").orElse(""), now);
-        TimeField until = TimeField.parse(request.parameter("until").orElse(""), now);
+        TimeField since = TimeField.parsePast(request.parameter("since").orElse(""), now);
+        TimeField until = TimeField.parsePast(request.parameter("until").orElse(""), now);
         String prefix = request.parameter("prefix").orElse("");
         Optional<String> problem = since.problem().or(until::problem);
         if (problem.isEmpty() && prefix.isEmpty()) {

@@ -31,16 +31,23 @@ record TimeField(String text, Optional<Instant> at, Optional<String> problem) {
         String text = typed.strip();
         try {
             Instant at = Instant.ofEpochMilli(TimePoint.parseUtc(text, now).toEpochMilli());
-            if (at.isAfter(now)) {
-                return invalid(
-                        text,
-                        "'%s' is in the future: it is now %s UTC"
-                                .formatted(text, TimeRange.second(now)));
-            }
             return valid(TimePoint.lacksDate(text) ? TimeRange.second(at) : text, at);
         } catch (IllegalArgumentException malformed) {
             return invalid(text, String.valueOf(malformed.getMessage()));
         }
+    }
+
+    /// Like [#parse], but refuses a time in the future. A restore plan takes such a time, and
+    /// answers with the nearest point.
+    static TimeField parsePast(String typed, Instant now) {
+        TimeField field = parse(typed, now);
+        if (field.at().filter(now::isBefore).isEmpty()) {
+            return field;
+        }
+        String text = typed.strip();
+        return invalid(
+                text,
+                "'%s' is in the future: it is now %s UTC".formatted(text, TimeRange.second(now)));
     }
 
     private static TimeField valid(String text, Instant at) {

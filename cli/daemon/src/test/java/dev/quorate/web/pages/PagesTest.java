@@ -91,6 +91,19 @@ class PagesTest {
                         "a HEALTHY 3/3");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "STORE_UNREACHABLE, only if the backup store returns",
+        "BACKUPS_MISSING, 'uncertain, because backups are missing'"
+    })
+    void overviewShowsTheProvisoInsteadOfTheWindow(Reason reason, String proviso) {
+        var row = OverviewRow.of(cluster("a", 3, condition(reason, "fault", "")), List.of(), NOW);
+
+        assertThat(text(render("overview", Map.of("frame", FRAME, "rows", List.of(row)))))
+                .contains("uncertain " + proviso)
+                .doesNotContain("until 3s ago");
+    }
+
     @Test
     void oldProbeIsNeverShownAsHealthy() {
         var row = OverviewRow.of(cluster("a", 3), List.of(), NOW.plusSeconds(297));
@@ -368,7 +381,7 @@ class PagesTest {
             String lineage, int fromMinutesAgo, int toMinutesAgo) {
         var end = NOW.minus(Duration.ofMinutes(toMinutesAgo));
         return new RecoveryWindow.Range(
-                new RevisionRange(new LineageId(lineage), 1, 9),
+                new RevisionRange(new LineageId(lineage), 1, 4_811_940),
                 List.of(1L),
                 NOW.minus(Duration.ofMinutes(fromMinutesAgo)),
                 end,
@@ -543,7 +556,6 @@ class PagesTest {
         "<script>, is not a valid time",
         "2026-02-30 10:00, is not a valid time",
         "2026-03-01 11:30 Mars, unknown time zone",
-        "2026-03-01 12:30, is in the future: it is now 2026-03-01 12:00:00 UTC",
         "-999999999-01-01T00:00:00Z, is out of range"
     })
     void invalidTimeStaysInTheFieldWithItsProblem(String typed, String problem) throws Exception {
@@ -562,6 +574,7 @@ class PagesTest {
         "2026-03-01 12:30 +01:00, 2026-03-01T11:30:00Z",
         "2026-03-01 12:30+0100, 2026-03-01T11:30:00Z",
         "2026-03-01 11:30 utc, 2026-03-01T11:30:00Z",
+        "2026-03-01 12:30, 2026-03-01T12:30:00Z",
         "11:30, 2026-03-01T11:30:00Z"
     })
     void takesTimesAsPeopleTypeThem(String typed, String meant) throws Exception {

@@ -7,6 +7,7 @@ import dev.quorate.app.activity.ActivitySeries;
 import dev.quorate.app.activity.ActivitySeries.Bucket;
 import dev.quorate.app.activity.ActivitySeries.Writes;
 import dev.quorate.app.status.LiveStatus;
+import dev.quorate.app.status.model.BackupDoubts;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.app.status.model.Condition;
@@ -117,6 +118,7 @@ final class SampleRecords {
                         Optional.of(drill),
                         Optional.empty(),
                         Optional.empty(),
+                        BackupDoubts.NONE.given(List.of(conditions)),
                         NOW);
         var status =
                 new ClusterStatus(

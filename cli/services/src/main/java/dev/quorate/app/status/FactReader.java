@@ -7,6 +7,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.app.cluster.DataComparison;
 import dev.quorate.app.kit.KitRecord;
+import dev.quorate.app.status.model.BackupDoubts;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.ClusterFacts.DaemonState;
@@ -176,6 +177,18 @@ public record FactReader(
         Instant end = clock.instant();
         boolean archiving =
                 archiver.filter(last -> last.running(start) && !last.stuck()).isPresent();
+        BackupDoubts doubts =
+                BackupDoubts.of(
+                        summary.map(RepositorySummary::snapshots).orElse(List.of()),
+                        latest
+                                .filter(backup ->
+                                        summary.filter(scan -> scan.covers(backup)).isEmpty())
+                                .stream()
+                                .toList());
+        if (daemonRunning) {
+            // Only the daemon probes the store.
+            doubts = doubts.given(ActiveConditions.read(state));
+        }
         return new BackupStatus(
                         spec,
                         state.record().createdAt(),
@@ -188,6 +201,7 @@ public record FactReader(
                         RepositorySummary.lastDrill(state),
                         readiness(state),
                         secondary(state, spec, start),
+                        doubts,
                         end)
                 .asOf(start);
     }

@@ -2,11 +2,13 @@ package dev.quorate.app.status;
 
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
+import dev.quorate.Text;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.app.status.model.ClusterSummary;
+import dev.quorate.app.status.model.Incident;
 import dev.quorate.app.status.rules.LifecycleRules;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.manager.control.Cluster;
@@ -21,6 +23,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Reports the status of clusters from the daemon's last probes and the state directory. It
 /// contacts no member and no backup store.
@@ -67,6 +70,26 @@ public final class LiveStatus {
         static Entry unknown(String name, String problem) {
             return new Entry(
                     name, Optional.empty(), Optional.empty(), Optional.of(new Problem(problem)));
+        }
+
+        /// Returns why the status is missing or out of date, if it is.
+        public Optional<String> staleness(Instant now) {
+            if (problem.isPresent()) {
+                return problem.map(Problem::text);
+            }
+            return probedAt.map(time -> Duration.between(time, now))
+                    .filter(age -> age.compareTo(MAX_PROBE_AGE) > 0)
+                    .map(age -> "the last probe was " + Text.age(age) + " ago");
+        }
+
+        /// Returns what needs attention, beginning with the age of a status that is out of date.
+        public List<String> findings(Instant now) {
+            Stream<String> incidents =
+                    status.stream()
+                            .flatMap(known -> known.incidents().stream())
+                            .filter(incident -> incident.first().needsAttention())
+                            .map(Incident::summary);
+            return Stream.concat(staleness(now).stream(), incidents).distinct().toList();
         }
     }
 

@@ -46,6 +46,7 @@ public record BackupStatus(
         Optional<LatestDrill> drill,
         Optional<RestoreReadiness> readiness,
         Optional<SecondaryReport> secondary,
+        BackupDoubts doubts,
         Instant now) {
     /// The JSON form of the status.
     record Report(
@@ -118,6 +119,7 @@ public record BackupStatus(
                 drill,
                 readiness,
                 secondary,
+                doubts,
                 time);
     }
 
@@ -135,6 +137,25 @@ public record BackupStatus(
                 drill,
                 readiness.map(last -> last.refutedBy(problem, now)),
                 secondary,
+                doubts,
+                now);
+    }
+
+    /// Returns the status with the provisos that follow from all of the cluster's conditions.
+    public BackupStatus given(List<Condition> conditions) {
+        return new BackupStatus(
+                spec,
+                createdAt,
+                daemonRunning,
+                newest,
+                summary,
+                archiver,
+                archiving,
+                schedules,
+                drill,
+                readiness,
+                secondary,
+                doubts.given(conditions),
                 now);
     }
 
@@ -192,8 +213,36 @@ public record BackupStatus(
                 .orElse(false);
     }
 
-    /// Describes the point that `--latest` restores.
+    /// Returns the clause that must precede any statement about what can be restored.
+    Optional<String> proviso() {
+        if (doubts.storeUnreachable()) {
+            if (secondary.flatMap(SecondaryReport::currentAsOf).isPresent()) {
+                return Optional.of("see the secondary store; if the primary returns");
+            }
+            return Optional.of("only if the backup store returns");
+        }
+        if (doubts.backupsMissing() && window().latest().isPresent()) {
+            return Optional.of("uncertain, because backups are missing");
+        }
+        return Optional.empty();
+    }
+
+    /// Returns a clause if the newest snapshot is suspect, so that [#newest] is an earlier one.
+    Optional<String> suspicion() {
+        Instant trusted = newest.map(Newest::takenAt).orElse(Instant.MIN);
+        return doubts.lastSuspectAt()
+                .filter(trusted::isBefore)
+                .map(_ -> "the newest backup is suspect");
+    }
+
+    /// Describes the point that `--latest` restores, with its provisos.
     public String restorable() {
+        return proviso().map(clause -> clause + ": ").orElse("")
+                + latestPoint()
+                + suspicion().map("; "::concat).orElse("");
+    }
+
+    private String latestPoint() {
         if (window().undecided()) {
             Range earlier = window().latest().orElseThrow();
             return "--latest refuses until you choose between revision %d (%s) and the data that has replaced it"

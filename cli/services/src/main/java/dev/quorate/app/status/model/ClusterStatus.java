@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// The result of `cluster status`.
 ///
@@ -81,6 +82,27 @@ public record ClusterStatus(
 
     /// An operation in progress, and the user and process that run it.
     public record RunningOperation(String command, String user, Instant since, long pid) {}
+
+    /// Returns the statements that have a text, in the order of their topics.
+    @JsonProperty("statements")
+    public List<Statement> statements() {
+        return Stream.of(Statement.Topic.values())
+                .map(this::statement)
+                .filter(statement -> !statement.text().isEmpty())
+                .toList();
+    }
+
+    public Statement statement(Statement.Topic topic) {
+        return new ClusterStatements(this).on(topic);
+    }
+
+    /// Returns the daemon's actions, waits and refusals, except those that an incident explains.
+    public List<DaemonDecision> openDecisions() {
+        return automation.decision().stream()
+                .flatMap(DaemonDecision::all)
+                .filter(decision -> !decision.healthy() && !explains(decision))
+                .toList();
+    }
 
     public String etcdVersion() {
         return knownEtcdVersion().orElse("unknown");

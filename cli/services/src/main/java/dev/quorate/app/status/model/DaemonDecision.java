@@ -51,6 +51,11 @@ public record DaemonDecision(
         return kind == ReconcileStatus.Kind.HEALTHY;
     }
 
+    /// Returns the message after its [#label], unless it begins with the same words.
+    public String text() {
+        return this.message().startsWith(label()) ? message : label() + ": " + message;
+    }
+
     /// Returns the kind and the reason, such as `refused QUORUM_LOST`.
     public String label() {
         return kind.text() + reason.map(text -> " " + text).orElse("");

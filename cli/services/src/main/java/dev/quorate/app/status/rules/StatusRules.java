@@ -112,11 +112,11 @@ public final class StatusRules {
     public static ClusterStatus status(ClusterFacts facts, StoreAddress store) {
         ClusterView view = facts.view();
         List<Condition> conditions = withoutCompetingRemedies(facts, conditions(facts));
+        BackupStatus backups = facts.backups().given(conditions);
         List<Incident> incidents =
                 Incident.of(
                         conditions,
-                        Optional.of(
-                                new Incident.Context(PodRules.outageView(facts), facts.backups())));
+                        Optional.of(new Incident.Context(PodRules.outageView(facts), backups)));
         Health health = Health.of(conditions);
         Quorum quorum = view.quorum();
         StoreProtection protection =
@@ -156,8 +156,8 @@ public final class StatusRules {
                         protection.text(),
                         facts.manager().backupKey()),
                 Obstacles.toRestore(facts, conditions)
-                        .map(facts.backups()::withRestoreObstacle)
-                        .orElse(facts.backups()),
+                        .map(backups::withRestoreObstacle)
+                        .orElse(backups),
                 new ClusterStatus.Certificates(expiry),
                 facts.manager()
                         .operation()
