@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/// What Quorate says about one topic of a cluster, with its provisos and its age. The command line,
-/// the dashboard and the API only lay it out.
+/// The status text for one topic of a cluster, with its provisos and its age. The command line, the
+/// dashboard and the API only lay it out.
 ///
 /// @param text the statement in full; empty if the status has no need to mention the topic
 /// @param value the result in a word or a number, for a table cell; empty if there is no short form
