@@ -6,8 +6,17 @@
 @param String selection = ""
 !{var ticks = chart.ticks();}
 !{var now = chart.position(time).orElse("");}
+!{var all = java.util.stream.Stream.concat(lanes.stream(), events.stream()).toList();}
+!{var legend = Legend.of(all);}
+@if(!legend.lines().isEmpty())
+  <div class="legend">
+    @for(var line : legend.lines())
+      <span><svg class="sample" aria-hidden="true"><path class="${line.style()}" d="M0 5H28"/></svg>${line.meaning()}</span>
+    @endfor
+  </div>
+@endif
 <div>
-  @for(var lane : java.util.stream.Stream.concat(lanes.stream(), events.stream()).toList())
+  @for(var lane : all)
     !{var top = lane.scale().isEmpty() ? 4 : 28;}
     <svg class="chart" height="${top + lane.height() + (lane.scale().isEmpty() ? 4 : 10)}" role="group" aria-label="${lane.title()}">
       <text class="title" x="-74" y="${lane.scale().isEmpty() ? 16 : 13}">${lane.title()}</text>
@@ -54,4 +63,12 @@
       <a href="?${tick.query()}${selection}" class="${tick.minor() ? "minor" : null}"><title>Zoom in</title><text x="${tick.x()}" y="13" text-anchor="middle">${tick.text()}</text></a>
     @endfor
   </svg>
+</div>
+<div class="legend">
+  @for(var each : legend.marks().entrySet())
+    @template.legend(each.getKey(), each.getValue())
+  @endfor
+  @if(!cursor.isEmpty())
+    <span><svg class="mark" aria-hidden="true"><line class="cursor" x1="50%" x2="50%" y2="100%"/></svg>selected time</span>
+  @endif
 </div>

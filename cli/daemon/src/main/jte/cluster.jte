@@ -96,28 +96,9 @@
       <p>The data grows by ${Text.size(growth.bytesPerDay())} a day. At this rate, the quota is reached in ${growth.timeLeft(frame.now())}.</p>
     @endfor
     @template.chart(chart = chart, events = events, lanes = List.of(chart.database(), chart.puts(), chart.deletes()), time = frame.now())
-    <div class="legend">
-      @template.legend(Mark.SOLID, "size in use")
-      @template.legend(Mark.PALE, "free pages, or writes that were archived late")
-      @template.legend(Mark.NO_DATA, "not observed")
-      @template.legend(Mark.BAD, "critical")
-      @template.legend(Mark.WARNING, "degraded or warning")
-      @template.legend(Mark.OPERATION, "operation")
-    </div>
   </section>
   <section id="performance">
-    <div class="row">
-      <h2>Performance</h2>
-      @if(!members.members().isEmpty())
-        <div class="legend">
-          @for(int i = 0; i < members.members().size(); i++)
-            <span><svg class="sample" aria-hidden="true"><path class="${MemberChart.style(i)}" d="M0 5H28"/></svg>${Text.printable(members.members().get(i).name())}</span>
-          @endfor
-          <span><svg class="sample" aria-hidden="true"><path class="line threshold" d="M0 5H28"/></svg>threshold</span>
-          @template.legend(Mark.NO_DATA, "idle or not measured")
-        </div>
-      @endif
-    </div>
+    <h2>Performance</h2>
     @for(var member : performance.map(each -> each.members()).orElse(List.of()))
       @if(member.problem().isPresent())
         <p class="muted">No metrics from ${Text.printable(member.name())} at ${TimeRange.minute(performance.get().measuredAt())}: ${Text.printable(member.problem().get().text())}</p>

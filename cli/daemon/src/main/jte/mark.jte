@@ -1,2 +1,2 @@
 @param Mark mark
-<svg class="mark ${mark.color}" viewBox="-6.5 -6.5 13 13" aria-hidden="true"><use href="#${mark.shape}"/></svg>
+<svg class="mark ${mark.color}" viewBox="-7 -7 14 14" aria-hidden="true"><use href="#${mark.shape}"/></svg>

@@ -33,18 +33,6 @@
   <section id="timeline">
     @template.ranges("Timeline", chart.range(), chart.range().links(frame.now(), at, selection))
     @template.chart(chart, chart.recovery(timeline), frame.now(), events, at.flatMap(chart::position).orElse(""), selection)
-    <div class="legend">
-      @template.legend(Mark.COVERED, "restorable")
-      @template.legend(Mark.PALE, "archived late")
-      @template.legend(Mark.NO_DATA, "not observed")
-      @template.legend(Mark.CHECKSUM, "checksum")
-      @template.legend(Mark.STRUCTURE, "structure")
-      @template.legend(Mark.HASHKV, "hashkv")
-      @template.legend(Mark.RESTORED, "restored")
-      @template.legend(Mark.WARNING, "suspect or warning")
-      @template.legend(Mark.OK, "drill passed")
-      @template.legend(Mark.BAD, "gap, corrupt, failed or critical")
-    </div>
     @for(var kind : SpikeKind.values())
       !{var links = chart.spikes(kind);}
       @if(!links.isEmpty())

@@ -19,6 +19,7 @@ import dev.quorate.web.Api;
 import dev.quorate.web.ServerCertificate;
 import dev.quorate.web.Site;
 import dev.quorate.web.WebServer;
+import dev.quorate.web.pages.Assets;
 import dev.quorate.web.pages.Pages;
 
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Optional;
 
 /// Opens the HTTP port as soon as it is free. Monitoring matters more than metrics and the
@@ -71,13 +73,11 @@ public final class HttpListener implements AutoCloseable {
                         new Credentials(services.clusters().stateRoot(), services.clock()),
                         certificate);
         var site = new Site(api, pages);
+        var open = new HashMap<>(MetricsRoutes.of(metrics));
+        open.putAll(Assets.routes());
         return new HttpListener(
                 listen,
-                address ->
-                        new WebServer(
-                                address,
-                                new WebServer.Routes(
-                                        MetricsRoutes.of(metrics), access, site, budget)),
+                address -> new WebServer(address, new WebServer.Routes(open, access, site, budget)),
                 clock);
     }
 

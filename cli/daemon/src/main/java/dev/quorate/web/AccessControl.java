@@ -131,6 +131,6 @@ public record AccessControl(Credentials credentials, Optional<ServerCertificate>
                 Subcommand.UI
                         .run()
                         .comment("on the daemon's machine; prints a login link")
-                        .then(Subcommand.UI.with("--token").comment("prints an API token")));
+                        .or(Subcommand.UI.with("--token").comment("prints an API token")));
     }
 }

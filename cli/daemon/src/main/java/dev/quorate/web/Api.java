@@ -149,7 +149,7 @@ public record Api(Services services, LiveStatus live, ActivityService activity) 
             case "/conditions" -> new Items<>(activity.conditions(name, from, to));
             case "/backup-days" -> new Items<>(activity.backupDays(name));
             case "/timeline" -> activity.timeline(name);
-            case "/keys" -> activity.keys(name);
+            case "/keys" -> activity.keys(live.cluster(name));
             case "/restore-plan" -> activity.planAt(name, requiredTime(request, "at"));
             case "/deletion-plan" -> activity.planBeforeDeletions(name, from, to);
             case "/put-plan" -> activity.planBeforePuts(name, from, to);

@@ -1,5 +1,6 @@
 package dev.quorate.web;
 
+import dev.quorate.OperatorException;
 import dev.quorate.Subcommand;
 import dev.quorate.app.activity.RequestBudget;
 
@@ -21,5 +22,11 @@ public interface Handler {
     default Response refuse(Request request, RequestBudget.ExceededException exceeded)
             throws IOException {
         throw exceeded.error(Subcommand.CLUSTER_LIST.run());
+    }
+
+    /// Shows an error in a browser. The client may not be logged in, so the response must contain
+    /// no other data.
+    default Response errorPage(OperatorException error) {
+        return Response.text(error);
     }
 }

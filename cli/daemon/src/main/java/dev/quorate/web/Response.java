@@ -1,6 +1,7 @@
 package dev.quorate.web;
 
 import dev.quorate.OperatorException;
+import dev.quorate.manager.release.Machine;
 
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -25,6 +26,14 @@ public record Response(int status, String contentType, byte[] body, Map<String, 
                 status,
                 "text/plain; charset=utf-8",
                 (text + "\n").getBytes(StandardCharsets.UTF_8));
+    }
+
+    /// Returns an error as the command line prints it.
+    static Response text(OperatorException error) {
+        String next = Machine.current().remedies().render(error.remedy()).text();
+        return text(
+                status(error),
+                "error: %s\nnext:  %s".formatted(error.problem(), next.replace("\n", "\nnext:  ")));
     }
 
     /// Returns the HTTP status for an error.

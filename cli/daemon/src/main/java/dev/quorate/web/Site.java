@@ -1,5 +1,6 @@
 package dev.quorate.web;
 
+import dev.quorate.OperatorException;
 import dev.quorate.app.activity.RequestBudget;
 
 import java.io.IOException;
@@ -20,6 +21,11 @@ public record Site(Handler api, Handler pages) implements Handler {
     public Response refuse(Request request, RequestBudget.ExceededException exceeded)
             throws IOException {
         return part(request).refuse(request, exceeded);
+    }
+
+    @Override
+    public Response errorPage(OperatorException error) {
+        return pages.errorPage(error);
     }
 
     private Handler part(Request request) {

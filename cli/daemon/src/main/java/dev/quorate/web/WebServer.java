@@ -6,7 +6,6 @@ import dev.quorate.Text;
 import dev.quorate.app.ErrorResult;
 import dev.quorate.app.Errors;
 import dev.quorate.app.activity.RequestBudget;
-import dev.quorate.manager.release.Machine;
 
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -289,18 +288,19 @@ public final class WebServer implements AutoCloseable {
                 .log("cannot serve {}: {}", Text.printable(request.path()), ErrorText.of(problem));
     }
 
-    private static Response error(Request request, OperatorException error) {
-        var status = Response.status(error);
-        String next = Machine.current().remedies().render(error.remedy()).text();
-        var response =
-                Api.covers(request)
-                        ? Api.json(status, ErrorResult.of(error))
-                        : Response.text(
-                                status,
-                                "error: %s\nnext:  %s"
-                                        .formatted(
-                                                error.problem(), next.replace("\n", "\nnext:  ")));
-        return status == 401 ? response.withHeader("WWW-Authenticate", "Bearer") : response;
+    private Response error(Request request, OperatorException error) {
+        Response response;
+        if (Api.covers(request)) {
+            response = Api.json(Response.status(error), ErrorResult.of(error));
+        } else if (request.header("Accept").orElse("").contains("text/html")) {
+            response = routes.restricted().errorPage(error);
+        } else {
+            response = Response.text(error);
+        }
+        if (response.status() == 401) {
+            return response.withHeader("WWW-Authenticate", "Bearer");
+        }
+        return response;
     }
 
     /// Stops the server without waiting for requests, because one may be waiting for a backup store

@@ -129,6 +129,22 @@ class WebServerTest {
                         "{\"kind\":\"Error\",\"code\":\"ACCESS_DENIED\",\"reason\":\"UNAUTHENTICATED\"");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "/, text/html",
+        "/login?code=used, text/html",
+        "/api/v1/clusters, application/json"
+    })
+    void browserGetsALoginErrorAsAPageExceptFromTheApi(String path, String type)
+            throws IOException {
+        var reply = get(path, LOCAL, "Accept: text/html,application/xhtml+xml,*/*;q=0.8");
+
+        assertThat(reply.status()).isEqualTo(401);
+        assertThat(reply.header("Content-Type")).startsWith(type);
+        assertThat(reply.header("WWW-Authenticate")).isEqualTo("Bearer");
+        assertThat(reply.text()).contains("quorate ui");
+    }
+
     @Test
     void linkBecomesACookieOnceAndTheSessionSurvivesARestart() throws IOException {
         var link = link();
@@ -410,7 +426,18 @@ class WebServerTest {
                 new WebServer.Routes(
                         Map.of("/metrics", _ -> Response.text(200, "up 1")),
                         new AccessControl(credentials, certificate),
-                        pages,
+                        new Handler() {
+                            @Override
+                            public Response handle(Request request)
+                                    throws IOException, InterruptedException {
+                                return pages.handle(request);
+                            }
+
+                            @Override
+                            public Response errorPage(OperatorException error) {
+                                return Response.html(Response.status(error), error.remedy().text());
+                            }
+                        },
                         new RequestBudget(RequestBudget.Times.DEFAULT)));
     }
 

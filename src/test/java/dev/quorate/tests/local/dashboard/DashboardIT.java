@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 
@@ -41,6 +42,8 @@ class DashboardIT {
     private static final int KEYS = 40;
     private static final int JUNK = 12;
     private static final String HOSTILE = "/<img src=x onerror=alert(1)>/";
+    private static final String SPACED = "/two  spaces/key ";
+    private static final int PHONE_WIDTH = 375;
     private static final String VALUE = "secret-value-";
 
     @RegisterExtension private static final Quorate QUORATE = Quorate.forTheClass();
@@ -56,6 +59,8 @@ class DashboardIT {
         var port = TestPorts.free();
         cluster = QUORATE.create("shop", 3, "3.6.16");
         etcdctl("put", HOSTILE + "key", VALUE);
+        etcdctl("put", SPACED, VALUE);
+        etcdctl("put", "/long/" + "k".repeat(3000), VALUE);
         QUORATE.succeed("backup", "now", "-c", "shop");
         QUORATE.start("daemon", "run", "--listen", "127.0.0.1:" + port);
         api = new ApiClient(port, QUORATE.succeed("ui", "--token").out().strip(), "shop");
@@ -135,6 +140,100 @@ class DashboardIT {
             page.context().clearCookies();
             page.locator("#offline").waitFor();
         }
+    }
+
+    @Test
+    void loginErrorsCanBeReadOnAPhone() {
+        try (var chromium = Chromium.start()) {
+            Page page = phone(chromium);
+            for (String path : List.of("/clusters/shop", "/login?code=used")) {
+                assertThat(statusOf(page, "http://127.0.0.1:" + api.port() + path)).isEqualTo(401);
+
+                assertThat(page.locator(".command code").first().innerText())
+                        .contains("quorate ui");
+                assertThat(page.evaluate("getComputedStyle(document.body).fontSize"))
+                        .isEqualTo("14px");
+                assertFitsThePhone(page);
+            }
+        }
+    }
+
+    @Test
+    void keysKeepTheirSpacesAndLongOnesAreCut() {
+        try (var chromium = Chromium.start()) {
+            Page page = keysPage(chromium);
+
+            assertThat(page.locator("#largest .key").allInnerTexts()).contains(SPACED);
+            assertThat(page.locator("#largest .key", text("/long/")).boundingBox().height)
+                    .isLessThan(60);
+            assertFitsThePhone(page);
+        }
+    }
+
+    @Test
+    void refreshKeepsTheFocusAndTheSelection() {
+        try (var chromium = Chromium.start()) {
+            Page page = keysPage(chromium);
+            page.locator("#largest .key", text("/long/")).selectText();
+            Object selected = page.evaluate("getSelection().toString()");
+            awaitRefresh(page);
+            assertThat(page.evaluate("getSelection().toString()"))
+                    .isEqualTo(selected)
+                    .asString()
+                    .startsWith("/long/");
+
+            // The text of this link changes with the cluster's health.
+            page.locator("#verdict").focus();
+            page.locator("#verdict").evaluate("link => link.textContent = 'EARLIER'");
+            awaitRefresh(page);
+            assertThat(page.evaluate("document.activeElement.id")).isEqualTo("verdict");
+        }
+    }
+
+    @Test
+    void sizesOfKeysAddUpAndTheRunningDatabaseHasItsOwn() throws Exception {
+        await("key sizes")
+                .atMost(DEADLINE)
+                .until(() -> api.get("/clusters/{name}/keys", 200).path("snapshot").isObject());
+        JsonNode usage = api.get("/clusters/{name}/keys", 200);
+        long listed = 0;
+        for (JsonNode prefix : usage.path("prefixes")) {
+            listed += prefix.at("/size/bytes").asLong() + prefix.at("/size/historyBytes").asLong();
+        }
+
+        assertThat(usage.at("/snapshot/overheadBytes").asLong())
+                .isPositive()
+                .isEqualTo(usage.at("/snapshot/bytes").asLong() - listed);
+        assertThat(usage.at("/database/inUseBytes").asLong()).isPositive();
+        assertThat(usage.at("/database/revision").asLong()).isGreaterThan(KEYS);
+    }
+
+    private static Page phone(Chromium chromium) {
+        Page page =
+                chromium.browser()
+                        .newPage(
+                                new Browser.NewPageOptions()
+                                        .setViewportSize(PHONE_WIDTH, 667)
+                                        .setIsMobile(true));
+        page.setDefaultTimeout(DEADLINE.toMillis());
+        return page;
+    }
+
+    private static Page keysPage(Chromium chromium) {
+        Page page = phone(chromium);
+        page.navigate(QUORATE.succeed("ui").out().strip());
+        page.navigate(page.url() + "clusters/shop/keys");
+        page.locator("#largest").waitFor();
+        return page;
+    }
+
+    private static void assertFitsThePhone(Page page) {
+        assertThat(page.evaluate("document.documentElement.scrollWidth")).isEqualTo(PHONE_WIDTH);
+    }
+
+    private static void awaitRefresh(Page page) {
+        String clock = page.locator("header .end").innerText().replaceAll(".*· ", "");
+        page.locator("header .end", new Page.LocatorOptions().setHasNotText(clock)).waitFor();
     }
 
     /// Records script errors, violations of the content security policy and external requests.
@@ -280,8 +379,7 @@ class DashboardIT {
     /// A refresh in the middle of typing must keep the text and the focus.
     private static void planTypedTime(Page page) {
         page.locator("#time").fill("now");
-        String clock = page.locator("header .end").innerText().replaceAll(".*· ", "");
-        page.locator("header .end", new Page.LocatorOptions().setHasNotText(clock)).waitFor();
+        awaitRefresh(page);
         page.keyboard().type("-5s\n");
 
         page.waitForURL(url -> url.contains("time=now-5s"));

@@ -12,6 +12,7 @@ import dev.quorate.app.activity.BackupDay;
 import dev.quorate.app.activity.KeyUsage;
 import dev.quorate.app.activity.RestoreAdvice;
 import dev.quorate.app.backup.DeletionBurst;
+import dev.quorate.app.status.LiveStatus;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.status.ArchiverHeartbeat;
@@ -34,6 +35,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -41,6 +43,8 @@ import java.util.function.ToLongFunction;
 /// Tests what a daemon records about a cluster, and the restore plans that are based on it.
 class ActivityIT {
     private static final String NAME = ArchivedCluster.NAME;
+    private static final LiveStatus.Entry UNPROBED =
+            new LiveStatus.Entry(NAME, Optional.empty(), Optional.empty(), Optional.empty());
     private static final Duration DEADLINE = Duration.ofSeconds(90);
     private static final byte[] VALUE = "secret value".getBytes(UTF_8);
 
@@ -112,7 +116,7 @@ class ActivityIT {
             assertThat(activity.series(NAME, start, Instant.now(), 100).buckets())
                     .anyMatch(bucket -> bucket.databaseBytes().isPresent());
 
-            var usage = until(() -> activity.keys(NAME), known -> known.snapshot().isPresent());
+            var usage = until(() -> activity.keys(UNPROBED), known -> known.snapshot().isPresent());
             var prefix = usage.prefixes().getFirst();
             assertThat(prefix.prefix()).isEqualTo("/customers/");
             assertThat(prefix.size().orElseThrow().keys()).isEqualTo(30);
@@ -268,7 +272,7 @@ class ActivityIT {
 
         var hidden =
                 until(
-                        () -> locked.keys(NAME),
+                        () -> locked.keys(UNPROBED),
                         usage -> !usage.analyzing() && !usage.prefixes().isEmpty());
         assertThat(hidden.snapshot()).isEmpty();
         assertThat(hidden.notices())
@@ -279,7 +283,7 @@ class ActivityIT {
         assertThat(hidden.prefixes())
                 .singleElement()
                 .matches(prefix -> prefix.size().isEmpty() && prefix.perMinute().isPresent());
-        assertThat(until(() -> unlocked.keys(NAME), usage -> !usage.analyzing()).snapshot())
+        assertThat(until(() -> unlocked.keys(UNPROBED), usage -> !usage.analyzing()).snapshot())
                 .isPresent();
 
         var plan = locked.planBeforeDeletions(NAME, start, Instant.now());

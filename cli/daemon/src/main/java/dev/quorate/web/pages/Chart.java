@@ -12,6 +12,7 @@ import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.web.pages.Frame.Link;
 import dev.quorate.web.pages.Lane.Box;
 import dev.quorate.web.pages.Lane.Point;
+import dev.quorate.web.pages.Lane.Symbol;
 import dev.quorate.web.pages.Lane.Target;
 
 import java.time.Duration;
@@ -37,6 +38,7 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
 
     private static final int TICKS_MAX = 8;
     private static final int SPIKES = 3;
+    private static final Symbol OPERATION = new Symbol(Mark.OPERATION, "operation");
 
     /// A label of the time axis, which links to the interval around it.
     ///
@@ -87,8 +89,20 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
                     .ifPresentOrElse(
                             size -> {
                                 var used = bucket.inUseBytes().orElse(0L);
-                                lane.boxes().add(box(bucket, (double) size / top, "soft accent"));
-                                lane.boxes().add(box(bucket, (double) used / top, "area accent"));
+                                lane.boxes()
+                                        .add(
+                                                box(
+                                                        bucket,
+                                                        (double) size / top,
+                                                        Mark.PALE,
+                                                        "free pages"));
+                                lane.boxes()
+                                        .add(
+                                                box(
+                                                        bucket,
+                                                        (double) used / top,
+                                                        Mark.SOLID,
+                                                        "size in use"));
                                 lane.targets()
                                         .add(
                                                 new Target(
@@ -102,7 +116,7 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
                                                                         Text.size(used)),
                                                         null));
                             },
-                            () -> lane.boxes().add(box(bucket, 1, "unknown")));
+                            () -> lane.boxes().add(unobserved(bucket)));
         }
         return lane;
     }
@@ -136,14 +150,17 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
             String text = "not observed";
             String url = planUrl(time);
             if (bucket.writes().isEmpty()) {
-                lane.boxes().add(box(bucket, 1, "unknown"));
+                lane.boxes().add(unobserved(bucket));
             } else {
                 Writes writes = bucket.writes().get();
-                String style = (writes.late() > 0 ? "soft " : "area ") + kind.color;
-                lane.boxes().add(box(bucket, (double) kind.peak(writes) / top, style));
+                double level = (double) kind.peak(writes) / top;
                 text = Text.number(kind.peak(writes)) + " per minute";
                 if (writes.late() > 0) {
+                    lane.boxes()
+                            .add(box(bucket, level, kind.lateBar, kind.text() + " archived late"));
                     text += "; " + Text.count(writes.late(), "change") + " made earlier";
+                } else {
+                    lane.boxes().add(box(bucket, level, kind.bar, kind.text()));
                 }
                 if (kind.peak(writes) > 0) {
                     time = kind.peakAt(writes);
@@ -177,12 +194,7 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
                         "Incidents",
                         conditions,
                         ConditionPeriod::from,
-                        each ->
-                                new Point(
-                                        x(each.from()),
-                                        Mark.of(each.severity()),
-                                        describe(each),
-                                        null));
+                        each -> new Point(x(each.from()), symbol(each), describe(each), null));
         // The most severe is drawn last, and so on top.
         for (ConditionPeriod each :
                 conditions.stream()
@@ -190,7 +202,7 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
                         .toList()) {
             Instant end = each.to().orElse(now);
             if (shows(each.from(), end)) {
-                span(lane, each.from(), end, "period " + Mark.of(each.severity()).color, "");
+                period(lane, each.from(), end, symbol(each));
                 lane.targets()
                         .add(
                                 new Target(
@@ -201,6 +213,10 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
             }
         }
         return lane;
+    }
+
+    private static Symbol symbol(ConditionPeriod period) {
+        return new Symbol(Mark.of(period.severity()), period.severity().text());
     }
 
     private static String describe(ConditionPeriod period) {
@@ -222,7 +238,7 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
                         each ->
                                 new Point(
                                         x(each.openedAt()),
-                                        Mark.OPERATION,
+                                        OPERATION,
                                         Text.printable(
                                                 "%s: %s: %s"
                                                         .formatted(
@@ -232,7 +248,7 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
                                         null));
         for (HistoryItem each : operations) {
             if (!each.entries().isEmpty()) {
-                span(lane, each.openedAt(), each.entries().getLast().at(), "soft accent", "");
+                period(lane, each.openedAt(), each.entries().getLast().at(), OPERATION);
             }
         }
         return lane;
@@ -268,7 +284,7 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
     private Lane coverage(BackupTimeline timeline) {
         var lane = new Lane("Archive", List.of());
         for (var covered : timeline.coverage()) {
-            span(lane, covered.from(), covered.to(), "area ok", "");
+            span(lane, covered.from(), covered.to(), Mark.COVERED, "restorable");
         }
         for (var bucket : series.buckets()) {
             // The start of a bucket may be just outside the range that is drawn in it.
@@ -291,7 +307,7 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
                                                     planUrl(time))));
         }
         var lost = timeline.gaps().stream().filter(gap -> !gap.intended()).toList();
-        lost.forEach(gap -> span(lane, gap.from(), gap.to(), "soft bad", ""));
+        lost.forEach(gap -> span(lane, gap.from(), gap.to(), Mark.GAP, "not restorable"));
         for (var gap : lost) {
             if (shows(gap.from(), gap.to())) {
                 var middle = percent((fraction(gap.from()) + fraction(gap.to())) / 2);
@@ -299,7 +315,7 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
                         .add(
                                 new Point(
                                         middle,
-                                        Mark.BAD,
+                                        new Symbol(Mark.BAD, "gap"),
                                         "Gap: " + String.join("; ", gap.reasons()),
                                         null));
             }
@@ -315,13 +331,29 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
                 each ->
                         new Point(
                                 x(each.takenAt()),
-                                Mark.of(each),
+                                symbol(each),
                                 "Snapshot %s: %s%s"
                                         .formatted(
                                                 each.id(),
                                                 each.level(),
                                                 each.suspect() ? ", suspect" : ""),
                                 planUrl(each.takenAt())));
+    }
+
+    private static Symbol symbol(RepositorySummary.Snapshot snapshot) {
+        Mark mark = Mark.of(snapshot);
+        return new Symbol(
+                mark,
+                switch (mark) {
+                    case BAD -> "corrupt snapshot";
+                    case WARNING -> "suspect snapshot";
+                    default -> "verified: " + snapshot.level();
+                });
+    }
+
+    private static Symbol symbol(BackupTimeline.Drill drill) {
+        return new Symbol(
+                Mark.of(drill), drill.problem().isEmpty() ? "drill passed" : "drill failed");
     }
 
     private Lane drills(BackupTimeline timeline) {
@@ -332,7 +364,7 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
                 each ->
                         new Point(
                                 x(each.at()),
-                                Mark.of(each),
+                                symbol(each),
                                 "Drill at %s: %s"
                                         .formatted(
                                                 TimeRange.minute(each.at()),
@@ -357,7 +389,12 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
             var others =
                     group.size() > 1 ? " (and %d more; zoom in)".formatted(group.size() - 1) : "";
             lane.points()
-                    .add(new Point(worst.x(), worst.mark(), worst.tooltip() + others, worst.url()));
+                    .add(
+                            new Point(
+                                    worst.x(),
+                                    worst.symbol(),
+                                    worst.tooltip() + others,
+                                    worst.url()));
         }
         // On a narrow screen, points overlap, and the last one is on top.
         lane.points().sort(Comparator.comparing(Point::mark).reversed());
@@ -366,23 +403,41 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
 
     private Lane lineages(BackupTimeline timeline) {
         var lane = new Lane("Lineage", List.of());
-        timeline.lineages()
-                .forEach(lineage ->
-                        span(lane, lineage.from(), lineage.to(), "lineage", lineage.id().text()));
+        for (var lineage : timeline.lineages()) {
+            Instant from = lineage.from();
+            if (shows(from, lineage.to())) {
+                String id = lineage.id().text();
+                lane.boxes()
+                        .add(
+                                new Box(
+                                        x(from),
+                                        width(from, lineage.to()),
+                                        1,
+                                        "lineage",
+                                        id,
+                                        Optional.empty()));
+            }
+        }
         return lane;
     }
 
-    private void span(Lane lane, Instant from, Instant to, String style, String text) {
+    private void span(Lane lane, Instant from, Instant to, Mark mark, String meaning) {
         if (shows(from, to)) {
-            lane.boxes()
-                    .add(
-                            new Box(
-                                    x(from),
-                                    percent(Math.max(0.002, fraction(to) - fraction(from))),
-                                    1,
-                                    style,
-                                    text));
+            lane.boxes().add(new Box(x(from), width(from, to), 1, new Symbol(mark, meaning)));
         }
+    }
+
+    /// Draws how long an event lasted, in a tint of the point at its start.
+    private void period(Lane lane, Instant from, Instant to, Symbol start) {
+        if (shows(from, to)) {
+            String style = "period " + start.mark().color;
+            lane.boxes().add(new Box(x(from), width(from, to), 1, style, "", Optional.of(start)));
+        }
+    }
+
+    /// Even a short span is wide enough to be seen.
+    private String width(Instant from, Instant to) {
+        return percent(Math.max(0.002, fraction(to) - fraction(from)));
     }
 
     String planUrl(Instant time) {
@@ -393,11 +448,15 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
         return "%s?%s&%s#plan".formatted(recoveryUrl, range.query(), subject.query());
     }
 
-    Box box(Bucket bucket, double level, String style) {
+    private Box unobserved(Bucket bucket) {
+        return box(bucket, 1, Mark.NO_DATA, "not observed");
+    }
+
+    Box box(Bucket bucket, double level, Mark mark, String meaning) {
         // Wide bars are separated. Narrow bars overlap, because rounding would leave stray lines.
         var count = series.buckets().size();
-        var width = percent((count <= 32 && !style.equals("unknown") ? 0.96 : 1.01) / count);
-        return new Box(x(bucket.start()), width, level, style, "");
+        var width = percent((count <= 32 && mark != Mark.NO_DATA ? 0.96 : 1.01) / count);
+        return new Box(x(bucket.start()), width, level, new Symbol(mark, meaning));
     }
 
     private Instant end(Bucket bucket) {

@@ -4,6 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /// One row of a chart, as `chart.jte` draws it. Horizontal positions are SVG percentages.
 ///
@@ -16,16 +17,34 @@ record Lane(
         List<Point> points,
         List<Line> lines) {
     /// @param path SVG path data in a square of 100 by 100, which is stretched over the row
-    record Line(String path, String style) {}
+    record Line(String path, String style, String meaning) {}
 
     /// @param level the height as a fraction of the row
     /// @param style classes in `dashboard.css`
-    record Box(String x, String width, double level, String style, String text) {}
+    /// @param symbol empty if the box's text explains it
+    record Box(
+            String x,
+            String width,
+            double level,
+            String style,
+            String text,
+            Optional<Symbol> symbol) {
+        Box(String x, String width, double level, Symbol symbol) {
+            this(x, width, level, symbol.mark().fill(), "", Optional.of(symbol));
+        }
+    }
+
+    /// A mark and what it stands for. The legend is built from the symbols that are drawn.
+    record Symbol(Mark mark, String meaning) {}
 
     /// An area with a tooltip, and with a link unless `url` is null.
     record Target(String x, String width, String tooltip, @Nullable String url) {}
 
-    record Point(String x, Mark mark, String tooltip, @Nullable String url) {}
+    record Point(String x, Symbol symbol, String tooltip, @Nullable String url) {
+        Mark mark() {
+            return symbol.mark();
+        }
+    }
 
     Lane(String title, List<String> scale) {
         this(

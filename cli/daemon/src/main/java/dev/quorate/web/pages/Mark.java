@@ -20,6 +20,9 @@ enum Mark {
     OPERATION("play", "accent"),
     SOLID("area", "accent"),
     PALE("soft", "accent"),
+    DELETES("area", "muted"),
+    LATE_DELETES("soft", "muted"),
+    GAP("soft", "bad"),
     NO_DATA("unknown", "muted"),
     COVERED("area", "ok"),
     DAY_OK("day-ok", "ok"),
@@ -36,6 +39,11 @@ enum Mark {
     Mark(String shape, String color) {
         this.shape = shape;
         this.color = color;
+    }
+
+    /// Returns the classes in `dashboard.css` that fill an area like this mark.
+    String fill() {
+        return shape + " " + color;
     }
 
     static Mark of(RepositorySummary.Snapshot snapshot) {

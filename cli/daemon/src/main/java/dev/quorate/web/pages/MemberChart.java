@@ -20,7 +20,7 @@ record MemberChart(Chart chart, List<MemberSeries> members) {
     /// The number of line styles in `dashboard.css`.
     private static final int STYLES = 7;
 
-    static String style(int member) {
+    private static String style(int member) {
         return "line member-" + member % STYLES;
     }
 
@@ -60,7 +60,8 @@ record MemberChart(Chart chart, List<MemberSeries> members) {
                     .addFirst(
                             new Lane.Line(
                                     "M0 %sH100".formatted(coordinate(1 - limit.threshold() / top)),
-                                    "line threshold"));
+                                    "line threshold",
+                                    "threshold"));
         }
         return lane;
     }
@@ -90,7 +91,13 @@ record MemberChart(Chart chart, List<MemberSeries> members) {
             DoubleFunction<String> format) {
         var lane = new Lane(title, List.of(format.apply(top), format.apply(top / 2), "0"));
         for (int i = 0; i < members.size(); i++) {
-            lane.lines().add(new Lane.Line(path(values(members.get(i), figure), top), style(i)));
+            MemberSeries member = members.get(i);
+            lane.lines()
+                    .add(
+                            new Lane.Line(
+                                    path(values(member, figure), top),
+                                    style(i),
+                                    Text.printable(member.name())));
         }
         List<Bucket> buckets = chart.series().buckets();
         for (int i = 0; i < buckets.size(); i++) {
@@ -106,7 +113,7 @@ record MemberChart(Chart chart, List<MemberSeries> members) {
                                 + value.map(format::apply).orElse("unknown"));
             }
             if (!measured) {
-                lane.boxes().add(chart.box(bucket, 1, "unknown"));
+                lane.boxes().add(chart.box(bucket, 1, Mark.NO_DATA, "idle or not measured"));
             }
             lane.targets()
                     .add(

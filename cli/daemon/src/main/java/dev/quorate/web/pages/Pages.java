@@ -22,7 +22,6 @@ import gg.jte.TemplateEngine;
 import gg.jte.output.StringOutput;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -32,9 +31,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Properties;
 import java.util.stream.Stream;
 
 /// Serves the dashboard. Pages read only local files. A restore plan reads the backup store, so the
@@ -63,8 +60,6 @@ public record Pages(
         try {
             if (path.isEmpty()) {
                 return overview();
-            } else if (path.size() == 2 && path.getFirst().equals("assets")) {
-                return asset(path.get(1));
             } else if (path.size() >= 2 && path.getFirst().equals("clusters")) {
                 var name = path.get(1);
                 return switch (String.join("/", path.subList(2, path.size()))) {
@@ -77,8 +72,7 @@ public record Pages(
             }
             return notFound();
         } catch (OperatorException | IOException | UncheckedIOException e) {
-            var error = Errors.toOperatorException(e);
-            return error(Response.status(error), error.problem(), error.remedy());
+            return errorPage(Errors.toOperatorException(e));
         }
     }
 
@@ -106,7 +100,7 @@ public record Pages(
                         ofCluster
                                 ? Subcommand.CLUSTER_STATUS.on(path.get(1))
                                 : Subcommand.CLUSTER_LIST.run());
-        return error(Response.status(error), error.problem(), error.remedy());
+        return errorPage(error);
     }
 
     private List<OverviewRow> readOverviewRows() throws IOException, InterruptedException {
@@ -239,7 +233,7 @@ public record Pages(
                         "entry",
                         entry,
                         "usage",
-                        activity.keys(entry.name())));
+                        activity.keys(entry)));
     }
 
     /// Returns the time of the oldest snapshot, but at most a day before the newest.
@@ -282,35 +276,9 @@ public record Pages(
         return new Frame(entry.name() + " · " + tab, url, tabs, entry.probedAt(), now());
     }
 
-    private Response asset(String name) throws IOException {
-        return switch (name) {
-            case "dashboard.css" -> resource(name, "text/css; charset=utf-8");
-            case "dashboard.js" -> resource(name, "text/javascript; charset=utf-8");
-            case "icon.svg" -> resource(name, "image/svg+xml");
-            case "htmx.js" -> resource(htmxPath(), "text/javascript; charset=utf-8");
-            default -> notFound();
-        };
-    }
-
-    /// Returns the resource path of htmx. The path in a WebJar contains its version, which only the
-    /// POM should name.
-    private static String htmxPath() throws IOException {
-        try (var in = open("/META-INF/maven/org.webjars.npm/htmx.org/pom.properties")) {
-            var properties = new Properties();
-            properties.load(in);
-            return "/META-INF/resources/webjars/htmx.org/%s/dist/htmx.min.js"
-                    .formatted(properties.getProperty("version"));
-        }
-    }
-
-    private static Response resource(String name, String type) throws IOException {
-        try (var in = open(name)) {
-            return Response.of(200, type, in.readAllBytes());
-        }
-    }
-
-    private static InputStream open(String resource) {
-        return Objects.requireNonNull(Pages.class.getResourceAsStream(resource), resource);
+    @Override
+    public Response errorPage(OperatorException error) {
+        return error(Response.status(error), error.problem(), error.remedy());
     }
 
     private Response notFound() {

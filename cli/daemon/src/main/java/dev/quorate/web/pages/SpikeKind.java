@@ -9,17 +9,20 @@ import java.util.Optional;
 
 /// The kinds of change that the timeline counts. Puts include creations and overwrites.
 enum SpikeKind {
-    DELETES("Deletes", "deletes"),
-    PUTS("Puts", "accent");
+    DELETES("Deletes", Mark.DELETES, Mark.LATE_DELETES),
+    PUTS("Puts", Mark.SOLID, Mark.PALE);
 
     final String title;
 
-    /// A class in `dashboard.css`.
-    final String color;
+    final Mark bar;
 
-    SpikeKind(String title, String color) {
+    /// The bar of changes that were archived later than they were made.
+    final Mark lateBar;
+
+    SpikeKind(String title, Mark bar, Mark lateBar) {
         this.title = title;
-        this.color = color;
+        this.bar = bar;
+        this.lateBar = lateBar;
     }
 
     /// Reads `spike`, which says that `at` is the minute of a spike and not a point in time.

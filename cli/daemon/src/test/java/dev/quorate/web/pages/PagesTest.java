@@ -175,7 +175,10 @@ class PagesTest {
         var largest = new BackupContents.LargeKey(MARKUP, "", 2048, 1, 1, Optional.empty());
         var usage =
                 new KeyUsage(
-                        Optional.of(new KeyUsage.Snapshot("b1", NOW, 1, size, List.of(largest))),
+                        Optional.empty(),
+                        Optional.of(
+                                new KeyUsage.Snapshot(
+                                        "b1", NOW, 1, 4096, size, 2048, List.of(largest))),
                         false,
                         Optional.empty(),
                         List.of(
@@ -202,6 +205,57 @@ class PagesTest {
                                 .contains("&lt;script&gt;")
                                 .doesNotContain("<script>", "\u202e"));
         assertThat(text(keys)).contains("1 2 KiB 0 B unknown unknown unknown");
+    }
+
+    @Test
+    void keysPageSeparatesTheRunningDatabaseFromAnOlderEmptySnapshot() {
+        var entry = cluster("prod", 3);
+        var nothing = new KeyUsage.Size(0, 0, 0);
+        var snapshot =
+                new KeyUsage.Snapshot(
+                        "b1", NOW.minusSeconds(2460), 1, 20_480, nothing, 20_480, List.of());
+        var filled =
+                new KeyUsage.Prefix(
+                        "/app/", Optional.of(nothing), Optional.of(new KeyUsage.Rate(9, 0, 9)));
+        var usage =
+                new KeyUsage(
+                        KeyUsage.Database.of(entry),
+                        Optional.of(snapshot),
+                        false,
+                        Optional.of(NOW),
+                        List.of(filled),
+                        List.of());
+
+        assertThat(text(render("keys", Map.of("frame", FRAME, "entry", entry, "usage", usage))))
+                .containsSubsequence(
+                        "Running database",
+                        "1.2 GiB",
+                        "In use 900 MiB",
+                        "Free pages 300 MiB",
+                        "Snapshot of 2026-03-01 11:19:00 UTC 41m ago · revision 1 · b1",
+                        "Size 20 KiB",
+                        "Keys and values 0 B 0 keys",
+                        "Old versions 0 B",
+                        "Overhead 20 KiB",
+                        "The cluster is now at revision 4811940",
+                        "quorate backup now -c prod",
+                        "/app/ not in the snapshot");
+    }
+
+    @Test
+    void databaseSizeIsUnknownIfNoMemberResponds() {
+        assertThat(KeyUsage.Database.of(cluster("prod", 0))).isEmpty();
+    }
+
+    @Test
+    void legendHasExactlyTheMarksThatAreDrawn() {
+        Chart onlyDeletes = chart(3, 1, i -> i == 0 ? Optional.empty() : writes(0, 5));
+        Chart onlyPuts = chart(3, 1, _ -> writes(5, 0));
+
+        assertThat(Legend.of(List.of(onlyDeletes.puts(), onlyDeletes.deletes())).marks())
+                .isEqualTo(Map.of(Mark.DELETES, "deletes", Mark.NO_DATA, "not observed"));
+        assertThat(Legend.of(List.of(onlyPuts.puts(), onlyPuts.deletes())).marks())
+                .isEqualTo(Map.of(Mark.SOLID, "puts"));
     }
 
     @Test
@@ -232,7 +286,7 @@ class PagesTest {
         assertThat(lane.scale()).containsExactly("200", "100", "0");
         assertThat(lane.boxes())
                 .extracting(Lane.Box::style)
-                .containsExactly("unknown", "area accent", "area accent");
+                .containsExactly("unknown muted", "area accent", "area accent");
         assertThat(lane.boxes()).extracting(Lane.Box::level).containsExactly(1.0, 0.0, 0.75);
     }
 
@@ -438,6 +492,9 @@ class PagesTest {
         assertThat(sync.lines())
                 .extracting(Lane.Line::path)
                 .containsExactly("M0 50.0H100", "M0.0 10.0H25.0V10.0H50.0M75.0 10.0H100.0");
+        assertThat(Legend.of(List.of(sync, sync)).lines())
+                .extracting(Lane.Line::meaning)
+                .containsExactly("threshold", "prod-2");
         assertThat(sync.targets().get(2).tooltip()).endsWith("prod-2 unknown");
     }
 
@@ -484,10 +541,10 @@ class PagesTest {
                         .results()
                         .map(match -> match.group(1))
                         .toList();
-        assertThat(assets)
-                .hasSize(4)
-                .allSatisfy(asset ->
-                        assertThat(pages.handle(TestRequests.of(asset)).status()).isEqualTo(200));
+        assertThat(Assets.routes()).hasSize(4).containsOnlyKeys(assets);
+        for (String path : assets) {
+            assertThat(Assets.routes().get(path).handle(TestRequests.of(path)).body()).isNotEmpty();
+        }
     }
 
     @ParameterizedTest

@@ -16,6 +16,7 @@ import dev.quorate.app.kube.KubeDeletionService;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.revert.RevertService;
 import dev.quorate.app.status.FactReader;
+import dev.quorate.app.status.LiveStatus;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.inspect.ChangeSelection;
 import dev.quorate.backup.inspect.KeyScope;
@@ -163,13 +164,13 @@ public final class ActivityService {
 
     /// Returns what is known now, and starts analyzing the newest snapshot if that has not been
     /// done.
-    public KeyUsage keys(String cluster) throws IOException {
-        try (var opened = clusters.open(cluster)) {
+    public KeyUsage keys(LiveStatus.Entry cluster) throws IOException {
+        try (var opened = clusters.open(cluster.name())) {
             return analyzers
                     .computeIfAbsent(
                             opened.record().uid(),
                             _ -> new KeyAnalyzer(repositories, backups, clock, identities, budget))
-                    .usage(opened.state(), FactReader.backups(opened));
+                    .usage(opened.state(), FactReader.backups(opened), cluster);
         }
     }
 

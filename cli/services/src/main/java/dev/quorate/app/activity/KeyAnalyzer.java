@@ -10,10 +10,12 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.activity.KeyUsage.Notice;
 import dev.quorate.app.activity.KeyUsage.Size;
 import dev.quorate.app.backup.BackupContents;
+import dev.quorate.app.backup.BackupInfo;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.backup.StoreChoice;
+import dev.quorate.app.status.LiveStatus;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.status.RepositorySummary.Newest;
@@ -33,7 +35,6 @@ import java.util.function.Function;
 /// Reports the key usage of one cluster. A snapshot is downloaded only after a request has asked
 /// for its sizes, so an unused dashboard causes no traffic to the store.
 final class KeyAnalyzer {
-    private static final int PREFIXES_MAX = 200;
     private static final int LARGEST_KEYS = 10;
     private static final Duration RETRY_DELAY = Duration.ofMinutes(1);
 
@@ -70,7 +71,8 @@ final class KeyAnalyzer {
         this.budget = budget;
     }
 
-    synchronized KeyUsage usage(StoredClusterState state, BackupStatus recovery)
+    synchronized KeyUsage usage(
+            StoredClusterState state, BackupStatus recovery, LiveStatus.Entry live)
             throws IOException {
         var name = state.name();
         var newest = recovery.newest();
@@ -89,7 +91,7 @@ final class KeyAnalyzer {
         if (newest.isEmpty()) {
             notices.add(
                     new Notice(
-                            "Sizes are unknown, because there is no snapshot yet.",
+                            "The sizes of keys are unknown, because there is no snapshot yet.",
                             Optional.of(Subcommand.BACKUP_NOW.on(name))));
         }
         var writes = PrefixWrites.current(state, recovery.now());
@@ -104,6 +106,7 @@ final class KeyAnalyzer {
                             Optional.of(Subcommand.BACKUP_STATUS.on(name))));
         }
         return new KeyUsage(
+                KeyUsage.Database.of(live),
                 analysis.map(Analysis::snapshot),
                 running,
                 writes.map(PrefixWrites::at),
@@ -119,8 +122,8 @@ final class KeyAnalyzer {
                     budget.run(this, RequestBudget.Kind.SNAPSHOT, () -> read(name, newest)),
                     Instant.MAX,
                     new Notice(
-                            "Sizes and key names cannot be shown, because the backups are encrypted"
-                                    + " and the daemon has no identity for them.",
+                            "The names and sizes of keys cannot be shown, because the backups are"
+                                    + " encrypted and the daemon has no identity for them.",
                             Optional.of(show.withAll(key.option()))));
         } catch (RequestBudget.ExceededException exceeded) {
             fail(newest, exceeded.error(show), BUDGET_RETRY_DELAY, show);
@@ -136,9 +139,9 @@ final class KeyAnalyzer {
                         .openForReading(name, StoreChoice.CONFIGURED)
                         .withIdentities(identities)) {
             var backups = backupServices.apply(scope);
-            return backups.contents(
-                            backups.find(newest.id()), 0, LARGEST_KEYS, ProgressListener.NONE)
-                    .map(contents -> summarize(newest, contents));
+            BackupInfo backup = backups.find(newest.id());
+            return backups.contents(backup, 0, LARGEST_KEYS, ProgressListener.NONE)
+                    .map(contents -> summarize(newest, backup.contents().rawBytes(), contents));
         }
     }
 
@@ -159,13 +162,13 @@ final class KeyAnalyzer {
         running = false;
     }
 
-    private static Analysis summarize(Newest newest, BackupContents contents) {
+    private static Analysis summarize(Newest newest, long fileBytes, BackupContents contents) {
         var sizes = new HashMap<String, Size>();
         contents.prefixes().stream()
                 .sorted(Comparator.comparingLong(BackupContents.Prefix::entryBytes).reversed())
                 .forEachOrdered(group ->
                         sizes.merge(
-                                sizes.size() < PREFIXES_MAX
+                                sizes.size() < KeyUsage.PREFIXES_MAX
                                         ? Text.shortened(group.prefix(), NAME_LENGTH_MAX)
                                         : "",
                                 new Size(
@@ -187,7 +190,9 @@ final class KeyAnalyzer {
                         newest.id(),
                         newest.takenAt(),
                         newest.revision(),
+                        fileBytes,
                         total,
+                        fileBytes - contents.entryBytes(),
                         contents.largest().stream().map(KeyAnalyzer::shortened).toList()),
                 sizes);
     }

@@ -2,6 +2,9 @@ package dev.quorate.app.activity;
 
 import dev.quorate.Remedy;
 import dev.quorate.app.backup.BackupContents;
+import dev.quorate.app.status.LiveStatus;
+import dev.quorate.app.status.model.ClusterStatus;
+import dev.quorate.app.status.model.MemberStatus;
 
 import java.time.Instant;
 import java.util.Comparator;
@@ -13,25 +16,70 @@ import java.util.stream.Stream;
 /// The size and write rate of a cluster's keys by prefix. Prefixes and keys are printable, with
 /// `\xNN` for other bytes. Values are never included.
 ///
-/// @param snapshot the source of the sizes; empty until one has been analyzed
+/// @param database the running database; empty if no member has reported its size
+/// @param snapshot the source of all other sizes; empty until one has been analyzed
 /// @param analyzing whether the newest snapshot is being analyzed in the background
 /// @param writesAt when the write rates were last updated; empty if they are unknown
 /// @param prefixes largest first, including old versions, then busiest first
 /// @param notices what cannot be shown, and why
 public record KeyUsage(
+        Optional<Database> database,
         Optional<Snapshot> snapshot,
         boolean analyzing,
         Optional<Instant> writesAt,
         List<Prefix> prefixes,
         List<Notice> notices) {
+    /// Smaller prefixes are counted together, as the empty prefix.
+    static final int PREFIXES_MAX = 200;
+
+    /// The largest database of the members, because etcd enforces the quota per member. `bytes` is
+    /// the sum of `inUseBytes` and `freeBytes`.
+    ///
+    /// @param freeBytes the free pages, which defragmentation would release
+    public record Database(
+            String member,
+            Instant probedAt,
+            Optional<Long> revision,
+            long bytes,
+            long inUseBytes,
+            long freeBytes,
+            Optional<Long> quotaBytes) {
+        public static Optional<Database> of(LiveStatus.Entry live) {
+            if (live.status().isEmpty() || live.probedAt().isEmpty()) {
+                return Optional.empty();
+            }
+            ClusterStatus status = live.status().get();
+            for (MemberStatus member : status.members()) {
+                if (member.responded() && member.dbSize().equals(status.databaseSize())) {
+                    long bytes = member.dbSize().orElseThrow();
+                    long inUse = member.dbSizeInUse().orElseThrow();
+                    return Optional.of(
+                            new Database(
+                                    member.label(),
+                                    live.probedAt().get(),
+                                    status.revision(),
+                                    bytes,
+                                    inUse,
+                                    bytes - inUse,
+                                    status.quotaBytes()));
+                }
+            }
+            return Optional.empty();
+        }
+    }
+
     /// The totals of an analyzed snapshot.
     ///
+    /// @param bytes the uncompressed size, which is the sum of `total` and `overheadBytes`
+    /// @param overheadBytes free and partly filled pages, and etcd's own records
     /// @param largest the largest keys, largest first
     public record Snapshot(
             String id,
             Instant takenAt,
             long revision,
+            long bytes,
             Size total,
+            long overheadBytes,
             List<BackupContents.LargeKey> largest) {}
 
     /// The space that keys take.
@@ -65,7 +113,7 @@ public record KeyUsage(
                 .map(name ->
                         new Prefix(
                                 name,
-                                sizes.map(known -> known.getOrDefault(name, new Size(0, 0, 0))),
+                                sizes.flatMap(known -> size(known, name)),
                                 writes.map(known -> rate(known, name))))
                 .sorted(
                         Comparator.comparingLong((Prefix prefix) ->
@@ -78,6 +126,14 @@ public record KeyUsage(
                                                 .orElse(0.0))
                                 .reversed())
                 .toList();
+    }
+
+    private static Optional<Size> size(Map<String, Size> sizes, String prefix) {
+        if (!sizes.containsKey(prefix) && sizes.size() >= PREFIXES_MAX) {
+            // The prefix may be among those that were counted together.
+            return Optional.empty();
+        }
+        return Optional.of(sizes.getOrDefault(prefix, new Size(0, 0, 0)));
     }
 
     private static Rate rate(PrefixWrites writes, String prefix) {

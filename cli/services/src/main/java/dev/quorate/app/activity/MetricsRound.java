@@ -7,8 +7,11 @@ import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberMetrics;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.io.IOException;
@@ -62,10 +65,18 @@ record MetricsRound(
 
     /// Returns the member's name, or its ID if another member has the same name.
     String name(MemberView member) {
-        String name = member.member().label();
-        long namesakes =
-                view.members().stream().filter(each -> each.member().label().equals(name)).count();
+        String name = label(member);
+        long namesakes = view.members().stream().filter(each -> label(each).equals(name)).count();
         return namesakes > 1 ? member.member().id().toString() : name;
+    }
+
+    /// A learner has no name in the member list until it has caught up, but its host has the name.
+    private static String label(MemberView member) {
+        String name = member.member().name();
+        if (name.isEmpty()) {
+            name = member.host().flatMap(HostView::dataOwner).map(DataOwner::member).orElse("");
+        }
+        return Membership.label(name, member.member().id().toString());
     }
 
     Set<String> names() {
