@@ -56,6 +56,9 @@ public record RemedyRenderer(
         /// @param added the option and its values
         boolean offers(List<String> added);
 
+        /// Returns the value of `-c`, which may be from a recovery kit.
+        Optional<String> namedCluster();
+
         /// Returns false if the command's store options and kit are for another cluster.
         boolean concerns(String cluster);
 
@@ -130,13 +133,25 @@ public record RemedyRenderer(
 
     private RemedyStep complete(RemedyStep step) {
         return switch (step.kind()) {
-            case QUORATE -> forAnotherShell(withAccess(step));
+            case QUORATE -> forAnotherShell(withAccess(withCluster(step)));
             case RERUN -> forAnotherShell(step);
             case REPEAT -> repeated("quorate", step);
             // sudo drops the shell's variables.
             case REPEAT_AS_ROOT -> repeated("sudo " + assignments() + "quorate", step);
             case SHELL, CHECK -> step;
         };
+    }
+
+    /// Names the cluster for code that does not know it, such as a lock or a host. The name of a
+    /// new cluster is the operator's choice.
+    private RemedyStep withCluster(RemedyStep step) {
+        if (running.isEmpty()
+                || !step.cluster().equals(Optional.of("NAME"))
+                || step.runs(Subcommand.CLUSTER_CREATE)
+                || step.runs(Subcommand.CLUSTER_ADOPT)) {
+            return step;
+        }
+        return step.withCluster(running.get().namedCluster());
     }
 
     /// The shell that has started the running command already has its variables.

@@ -152,6 +152,11 @@ public record RemedyStep(
         };
     }
 
+    RemedyStep withCluster(Optional<String> other) {
+        return new RemedyStep(kind, command, other, arguments, text, comment, alternative, place)
+                .withArguments(arguments);
+    }
+
     RemedyStep withText(String other) {
         return new RemedyStep(
                 kind, command, cluster, arguments, other, comment, alternative, place);

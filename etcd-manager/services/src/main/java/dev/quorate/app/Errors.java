@@ -17,7 +17,7 @@ public final class Errors {
 
     /// The statement of an error that can occur at any point of a command.
     public static final String UNKNOWN_CHANGES =
-            "The command may have made changes. Check with 'quorate cluster status -c NAME'.";
+            "The command may have made changes. Check the cluster's status before you repeat it.";
 
     private Errors() {}
 

@@ -70,7 +70,7 @@ class ExpiringKeysIT {
         var killed = quorate.start(restore.split(" "));
         assertThat(
                         killed.awaitCondition(
-                                () -> cluster.hasCompletedStep("QuarantineData", "prod-1")))
+                                () -> cluster.hasCompletedStep("StartMember", "prod-2")))
                 .as(killed.errors())
                 .isTrue();
         killed.kill();

@@ -158,8 +158,8 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
         return namedCluster().map(cluster::equals).orElse(true);
     }
 
-    /// Returns the value of `-c`, which may be from a recovery kit.
-    private Optional<String> namedCluster() {
+    @Override
+    public Optional<String> namedCluster() {
         OptionSpec option = commandLine.getCommandSpec().findOption("--cluster");
         return option == null ? Optional.empty() : Optional.ofNullable(option.getValue());
     }

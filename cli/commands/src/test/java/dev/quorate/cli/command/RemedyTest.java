@@ -141,6 +141,8 @@ class RemedyTest {
                         + " --identity FILE",
                 "--confirm dev|run the same command with --wait|quorate restore undo -c dev --wait",
                 "--wait|run the same command with --wait|quorate restore undo -c dev --wait",
+                "''|quorate cluster history -c NAME|quorate cluster history -c dev",
+                "''|quorate cluster create -c NAME|quorate cluster create -c NAME",
                 "-y|run the same command with sudo|sudo QUORATE_HOME=STATE quorate restore undo -c"
                         + " dev",
                 "''|run the same command with --override x --reason REASON|quorate restore undo -c"
