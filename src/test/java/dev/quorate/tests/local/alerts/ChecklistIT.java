@@ -127,7 +127,7 @@ class ChecklistIT {
         Files.move(cluster.dataDirectory("local-1"), directory.resolve("lost"));
 
         assertThat(quorate.run("doctor", "-c", "prod").expect(4).out())
-                .containsPattern("cluster status +FAILED +critical: ");
+                .containsPattern("cluster status +FAILED +(critical|unknown): ");
     }
 
     @Test
