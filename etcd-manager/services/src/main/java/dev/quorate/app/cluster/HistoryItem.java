@@ -13,8 +13,11 @@ import dev.quorate.manager.state.JournalEntry.Outcome;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /// An item in a cluster's history: a journaled operation, or an event such as a pause or a refusal
 /// by the daemon.
@@ -40,8 +43,22 @@ public record HistoryItem(
         String result,
         long stepsDone,
         List<Entry> entries) {
-    /// The kinds of events whose text already names the kind.
-    private static final Set<String> SELF_EXPLANATORY = Set.of("pause", "resume", "maintenance");
+    /// The kinds of events whose text already says what has happened.
+    private static final Set<String> SELF_EXPLANATORY =
+            Set.of(
+                    "pause",
+                    "resume",
+                    "maintenance",
+                    "adopt",
+                    "apply",
+                    "forget",
+                    "takeover",
+                    "signing-key");
+
+    /// The command of an automatic repair, which has its first step and the reason for it.
+    private static final Pattern REPAIR = Pattern.compile("repair: (?<step>.+?): (?<reason>.+)");
+
+    private static final Pattern MEMBER_ID = Pattern.compile(" \\((ID )?\\p{XDigit}+\\)$");
 
     /// A journal entry for the start, success or failure of a step.
     public record Entry(Instant at, JournalEntry.Type type, String step, String reason) {}
@@ -118,9 +135,26 @@ public record HistoryItem(
 
     /// Returns an operation's command, or an event's text with its kind and reason.
     public String title() {
-        return id.isPresent() || SELF_EXPLANATORY.contains(kind)
-                ? command
-                : (kind + " " + reason).strip() + ": " + command;
+        if (id.isPresent()) {
+            return operationTitle();
+        }
+        if (SELF_EXPLANATORY.contains(kind)) {
+            return command;
+        }
+        return (kind + " " + reason).strip() + ": " + command;
+    }
+
+    /// Leaves out the member's ID from a repair, and its first step if the change says more.
+    private String operationTitle() {
+        Matcher repair = REPAIR.matcher(command);
+        if (!repair.matches()) {
+            return command;
+        }
+        if (change.isPresent()) {
+            return "repair: " + repair.group("reason");
+        }
+        String step = MEMBER_ID.matcher(repair.group("step")).replaceFirst("");
+        return "repair: %s: %s".formatted(step, repair.group("reason"));
     }
 
     /// Returns what has changed, followed by the title.
@@ -133,7 +167,8 @@ public record HistoryItem(
         return id.isEmpty() && kind.equals("wait") && endedAt.isPresent();
     }
 
-    static HistoryItem of(Operation operation) {
+    /// @param names see [MemberChanges#learnerNames]
+    static HistoryItem of(Operation operation, Map<String, String> names) {
         var entries =
                 operation.entries().stream()
                         .flatMap(entry ->
@@ -153,7 +188,7 @@ public record HistoryItem(
                 operation.openedAt(),
                 operation.user(),
                 operation.command(),
-                MemberChanges.of(operation),
+                MemberChanges.of(operation, names),
                 operation.closed()
                         ? Optional.of(operation.entries().getLast().at())
                         : Optional.empty(),

@@ -10,6 +10,8 @@ import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.state.Journal.Operation;
 
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// An operation in the journal of a cluster.
@@ -85,7 +87,8 @@ public record JournaledOperation(
     }
 
     public Details details() {
-        return new Details(HistoryItem.of(operation), cluster, state());
+        Map<String, String> names = MemberChanges.learnerNames(List.of(operation));
+        return new Details(HistoryItem.of(operation, names), cluster, state());
     }
 
     Summary summary() {

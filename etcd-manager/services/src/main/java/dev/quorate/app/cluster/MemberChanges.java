@@ -6,7 +6,9 @@ import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.JournalEntry;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -22,15 +24,35 @@ final class MemberChanges {
     private final Set<String> restarted = new TreeSet<>();
     private Optional<String> leader = Optional.empty();
 
-    private MemberChanges() {}
+    private final Map<String, String> names;
+
+    private MemberChanges(Map<String, String> names) {
+        this.names = names;
+    }
+
+    /// Returns the names of the learners that operations have added, by their IDs. Until a learner
+    /// has started, etcd and the steps know only its ID.
+    static Map<String, String> learnerNames(List<Journal.Operation> operations) {
+        var names = new HashMap<String, String>();
+        for (Journal.Operation operation : operations) {
+            for (JournalEntry entry : operation.entries()) {
+                if (entry.step().orElse(null) instanceof PlanStep.AddLearner add) {
+                    entry.evidence().values().forEach(id -> names.put(id, add.member()));
+                }
+            }
+        }
+        return names;
+    }
 
     /// Returns empty if no member has changed, or if the command says more, as that of a restore or
     /// an upgrade does.
-    static Optional<String> of(Journal.Operation operation) {
+    ///
+    /// @param names see [#learnerNames]
+    static Optional<String> of(Journal.Operation operation, Map<String, String> names) {
         if (!operation.planned() || !concernsMembers(operation.intent())) {
             return Optional.empty();
         }
-        var changes = new MemberChanges();
+        var changes = new MemberChanges(names);
         operation.entries().stream()
                 .filter(entry -> entry.type() == JournalEntry.Type.DONE)
                 .flatMap(entry -> entry.step().stream())
@@ -63,9 +85,10 @@ final class MemberChanges {
 
     private void add(PlanStep step) {
         if (step instanceof PlanStep.RemoveMember remove) {
-            stopped.remove(remove.member());
-            if (!learners.remove(remove.member())) {
-                removed.add(remove.member());
+            String member = names.getOrDefault(remove.member(), remove.member());
+            stopped.remove(member);
+            if (!learners.remove(member)) {
+                removed.add(member);
             }
         } else if (step instanceof PlanStep.AddLearner add) {
             learners.add(add.member());

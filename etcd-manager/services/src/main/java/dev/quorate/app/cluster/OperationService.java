@@ -13,6 +13,7 @@ import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.LockManager.Role;
 
 import java.io.IOException;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /// Reads the history of clusters and plans resuming interrupted operations.
@@ -39,7 +41,9 @@ public final class OperationService {
 
     /// Returns a cluster's operations and events, oldest first.
     public List<HistoryItem> history(Cluster cluster) throws IOException {
-        var operations = cluster.state().journal().operations().stream().map(HistoryItem::of);
+        List<Journal.Operation> journal = cluster.state().journal().operations();
+        Map<String, String> names = MemberChanges.learnerNames(journal);
+        var operations = journal.stream().map(each -> HistoryItem.of(each, names));
         var events = cluster.state().eventLog().entries().stream().map(HistoryItem::of);
         return Stream.concat(operations, events)
                 .sorted(Comparator.comparing(HistoryItem::openedAt))
