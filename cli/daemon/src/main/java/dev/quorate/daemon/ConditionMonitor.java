@@ -4,7 +4,9 @@ import dev.quorate.OperatorException;
 import dev.quorate.app.activity.ConditionPeriod;
 import dev.quorate.app.notify.PlannedWork;
 import dev.quorate.app.status.ActiveConditions;
+import dev.quorate.app.status.Observation;
 import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.rules.StatusRules;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
@@ -13,8 +15,10 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /// Reports each condition of one cluster once when it begins and once when it ends. A condition
@@ -25,11 +29,23 @@ final class ConditionMonitor {
     private final StoredClusterState state;
     private final Consumer<Transition> listener;
     private List<Condition> active;
-    private List<Condition> stored;
+    private ActiveConditions stored;
     private List<Condition> previous = List.of();
 
     /// The active conditions that maintenance explained when they began.
     private final List<Condition> planned = new ArrayList<>();
+
+    /// One for each active condition that needs attention.
+    private List<Observation> observations = new ArrayList<>();
+
+    /// The observations of an earlier daemon that this one has not continued yet.
+    private final Set<Observation> inherited = new HashSet<>();
+
+    /// The conditions that are not yet in the log. They wait here while the state is unavailable.
+    private final List<Ended> ended = new ArrayList<>();
+
+    /// @param seen includes the first check that found the condition gone
+    private record Ended(Condition condition, Observation seen) {}
 
     /// The beginning or the end of a condition.
     record Transition(String cluster, Condition condition, boolean ended) {}
@@ -37,20 +53,33 @@ final class ConditionMonitor {
     ConditionMonitor(StoredClusterState state, Consumer<Transition> listener) throws IOException {
         this.state = state;
         this.listener = listener;
-        this.active = ActiveConditions.read(state);
-        this.stored = active;
+        this.stored = ActiveConditions.load(state);
+        this.active = stored.conditions();
+        for (Condition condition : active) {
+            Optional<Observation> known = stored.observationOf(condition);
+            if (known.isPresent()) {
+                observations.add(known.get());
+            } else if (condition.needsAttention() && condition.since().isPresent()) {
+                // Up to 0.2.0, only the beginning was recorded.
+                observations.add(Observation.of(condition, condition.since().get()));
+            }
+        }
+        inherited.addAll(observations);
     }
 
     /// Reports the differences from the last check, even if they cannot be stored.
     ///
     /// @return the conditions that have begun and not ended
     synchronized List<Condition> check(List<Condition> found, Instant now) {
+        List<Condition> earlier = active;
         report(found, now);
+        observe(earlier, found, now);
         try {
-            if (!active.equals(stored)) {
-                ActiveConditions.write(state, active);
-                List<Condition> before = stored;
-                stored = active;
+            if (!active.equals(stored.conditions()) || !ended.isEmpty() || observationIsDue(now)) {
+                var next = ActiveConditions.of(active, observations);
+                next.save(state);
+                List<Condition> before = stored.conditions();
+                stored = next;
                 recordIncidents(before, now);
             }
         } catch (IOException | OperatorException failed) {
@@ -59,21 +88,78 @@ final class ConditionMonitor {
         return active;
     }
 
+    /// Adds this check to the observation of each condition that it has found, or found gone.
+    private void observe(List<Condition> earlier, List<Condition> found, Instant now) {
+        var next = new ArrayList<Observation>();
+        for (Condition condition : active) {
+            Optional<Observation> known = observationOf(condition);
+            if (known.isEmpty()) {
+                if (condition.needsAttention()) {
+                    next.add(Observation.of(condition, now));
+                }
+            } else if (isUnchecked(condition, found)) {
+                next.add(known.get());
+            } else {
+                next.add(known.get().checked(condition, now, inherited.remove(known.get())));
+            }
+        }
+        for (Condition condition : earlier) {
+            Optional<Observation> known = observationOf(condition);
+            if (known.isPresent() && find(condition, active).isEmpty()) {
+                ended.add(
+                        new Ended(
+                                condition,
+                                known.get()
+                                        .checked(condition, now, inherited.remove(known.get()))));
+            }
+        }
+        observations = next;
+    }
+
+    /// Returns whether a condition has only stayed, because the daemon cannot probe the members.
+    private static boolean isUnchecked(Condition condition, List<Condition> found) {
+        boolean probed =
+                StatusRules.observed(found)
+                        && found.stream()
+                                .noneMatch(each -> each.reason() == Condition.Reason.NOT_MONITORED);
+        return !probed && condition.needsProbe();
+    }
+
+    private Optional<Observation> observationOf(Condition condition) {
+        return observations.stream().filter(each -> each.isAbout(condition)).findFirst();
+    }
+
+    private boolean observationIsDue(Instant now) {
+        for (Condition condition : active) {
+            Optional<Observation> written = stored.observationOf(condition);
+            if (!written.equals(observationOf(condition))
+                    && written.map(each -> each.isDue(condition.since().orElse(now), now))
+                            .orElse(true)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /// Records the conditions that have ended. A condition that maintenance has explained from its
     /// beginning to its end was no incident.
     private void recordIncidents(List<Condition> before, Instant now) throws IOException {
         var work = new PlannedWork(state, now);
-        List<Condition> ended =
-                before.stream()
-                        .filter(each -> find(each, active).isEmpty())
-                        .filter(each -> find(each, planned).isEmpty() || !work.explains(each))
+        List<Ended> incidents =
+                ended.stream()
+                        .filter(each ->
+                                find(each.condition, planned).isEmpty()
+                                        || !work.explains(each.condition))
                         .toList();
+        ended.clear();
         planned.removeIf(each -> find(each, active).isEmpty());
         active.stream()
                 .filter(each -> find(each, before).isEmpty())
                 .filter(work::explains)
                 .forEach(planned::add);
-        ConditionPeriod.recordEnded(state, ended, now);
+        for (Ended each : incidents) {
+            ConditionPeriod.recordEnded(state, each.condition.since().orElse(now), each.seen);
+        }
     }
 
     synchronized List<Condition> active() {

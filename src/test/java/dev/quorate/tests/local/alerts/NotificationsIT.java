@@ -96,7 +96,8 @@ class NotificationsIT {
                             assertThat(stack.activeAlerts().findValuesAsString("summary"))
                                     .anyMatch(summary ->
                                             summary.contains(
-                                                    "quorum is lost; prod-1 and prod-2 are down")));
+                                                    "quorum is lost; prod-1 and prod-2 have"
+                                                            + " exited")));
             var forwarded = receiver.await("/direct", QUORUM_LOST, "firing");
             assertThat(own.path("fingerprint")).isEqualTo(forwarded.path("fingerprint"));
             assertThat(own.propertyNames()).hasSameElementsAs(forwarded.propertyNames());

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.Text;
 import dev.quorate.app.ResultJson;
 import dev.quorate.app.activity.ConditionPeriod;
+import dev.quorate.app.status.Observation;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.cli.Shell;
@@ -13,6 +14,7 @@ import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.Journal;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,7 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -100,6 +101,55 @@ class ClusterHistoryTest {
     }
 
     @Test
+    void namesMembersAndRepeatsNeitherAStepNorAKind() throws IOException {
+        var shell = new Shell(directory.resolve("home"));
+        shell.register("dev");
+        var start = Instant.parse("2026-03-01T12:00:00Z");
+        var id = new MemberId(0xfb4a6c01d2e3f405L);
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
+            StoredClusterState state = cluster.state();
+            state.append(ClusterEvent.of(start, "apply", "cluster apply -c dev", "root"));
+            var add = new PlanStep.AddLearner("h3", "dev-4", "https://h3:2380");
+            repair(state, add, Map.of("id", id.toString()), "a voter is missing", start);
+            var remove = new PlanStep.RemoveMember(id, id.toString());
+            repair(state, remove, Map.of(), "it never started", start.plusSeconds(1));
+            var record = new PlanStep.RecordMemberId("h1", "dev-1", id, 1);
+            repair(state, record, Map.of(), "it serves", start.plusSeconds(2));
+        }
+
+        assertThat(shell.run("cluster", "history", "dev", "-o", "wide").out())
+                .contains(
+                        "Z  cluster apply -c dev",
+                        "Z  added learner dev-4 (repair: a voter is missing)",
+                        "Z  removed dev-4 (repair: it never started)",
+                        "Z  repair: record the member ID of dev-1: it serves")
+                .doesNotContain(id.toString());
+    }
+
+    private static void repair(
+            StoredClusterState state,
+            PlanStep step,
+            Map<String, String> evidence,
+            String reason,
+            Instant at)
+            throws IOException {
+        var intent = new Intent.Repair();
+        String command = "repair: %s: %s".formatted(step.summary(), reason);
+        Journal.Writer repair =
+                state.journal()
+                        .begin(
+                                Journal.id(intent, at),
+                                intent,
+                                Optional.empty(),
+                                "daemon",
+                                command,
+                                1,
+                                at);
+        repair.done(step, evidence, at);
+        repair.close("done", at);
+    }
+
+    @Test
     void listsIncidentsBesideTheOperationsAndNotAmongTheirItems() throws IOException {
         var shell = new Shell(directory.resolve("home"));
         shell.register("dev");
@@ -108,12 +158,16 @@ class ClusterHistoryTest {
             cluster.state().append(ClusterEvent.of(start, "pause", "paused", "root"));
             ConditionPeriod.recordEnded(
                     cluster.state(),
-                    List.of(
-                            Condition.of(Reason.MEMBER_UNHEALTHY, "dev-3", "dev-3 is down")
-                                    .withSince(start),
-                            Condition.of(Reason.NO_FAILURE_TOLERANCE, "no tolerance")
-                                    .withSince(start)),
-                    start.plusSeconds(32));
+                    start,
+                    Observation.of(
+                            Condition.of(Reason.MEMBER_UNHEALTHY, "dev-3", "dev-3 is down"),
+                            start.plusSeconds(32)));
+            ConditionPeriod.recordEnded(
+                    cluster.state(),
+                    start,
+                    Observation.of(
+                            Condition.of(Reason.NO_FAILURE_TOLERANCE, "no tolerance"),
+                            start.plusSeconds(32)));
             // Earlier releases recorded no subject.
             cluster.state()
                     .store()
@@ -146,6 +200,7 @@ class ClusterHistoryTest {
                                 .readTree(
                                         """
                                         {"startedAt": "2026-03-01T12:00:00Z", "endedAt": "2026-03-01T12:00:32Z",
+                                         "observedSeconds": 32, "unobserved": [],
                                          "severity": "degraded", "reason": "MemberUnhealthy", "cause": "dev-3 is down"}
                                         """));
     }

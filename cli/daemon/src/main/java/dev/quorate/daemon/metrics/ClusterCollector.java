@@ -468,13 +468,11 @@ public final class ClusterCollector implements ReconcileListener {
         }
         var all = new ArrayList<>(found);
         for (Condition earlier : active) {
-            boolean needsProbe =
-                    earlier.type() == Condition.Type.AVAILABILITY
-                            || earlier.type() == Condition.Type.REDUNDANCY;
             // A manager that is not current evaluates nothing else.
             boolean unevaluated =
                     found.stream().anyMatch(Condition::deposesManager) && !earlier.deposesManager();
-            if ((needsProbe || unevaluated) && found.stream().noneMatch(earlier::isSameFinding)) {
+            if ((earlier.needsProbe() || unevaluated)
+                    && found.stream().noneMatch(earlier::isSameFinding)) {
                 all.add(earlier);
             }
         }

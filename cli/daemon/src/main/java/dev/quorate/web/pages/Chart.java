@@ -8,6 +8,7 @@ import dev.quorate.app.activity.ActivitySeries.Writes;
 import dev.quorate.app.activity.BackupTimeline;
 import dev.quorate.app.activity.ConditionPeriod;
 import dev.quorate.app.cluster.HistoryItem;
+import dev.quorate.app.status.Unobserved;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.web.pages.Frame.Link;
 import dev.quorate.web.pages.Lane.Box;
@@ -220,10 +221,14 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
     }
 
     private static String describe(ConditionPeriod period) {
-        return "%s to %s: %s"
+        Duration unknown = Unobserved.within(period.unobserved(), period.from(), Instant.MAX);
+        return "%s to %s%s: %s"
                 .formatted(
                         TimeRange.minute(period.from()),
                         period.to().map(TimeRange::minute).orElse("now"),
+                        unknown.toSeconds() == 0
+                                ? ""
+                                : " (%s unknown)".formatted(Text.age(unknown)),
                         Text.printable(period.message()));
     }
 

@@ -21,6 +21,7 @@ import dev.quorate.app.activity.MemberSeries;
 import dev.quorate.app.activity.MinuteFile;
 import dev.quorate.app.activity.RestoreAdvice;
 import dev.quorate.app.backup.BackupContents;
+import dev.quorate.app.status.Observation;
 import dev.quorate.app.status.model.ClusterSummary;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
@@ -507,7 +508,8 @@ class PagesTest {
                         Optional.empty(),
                         "quorum lost",
                         NOW.minusSeconds(1800),
-                        Optional.of(NOW.minusSeconds(900)));
+                        Optional.of(NOW.minusSeconds(900)),
+                        List.of());
         var ongoing =
                 new ConditionPeriod(
                         "DiskSlow",
@@ -515,7 +517,8 @@ class PagesTest {
                         Optional.empty(),
                         "slow",
                         NOW.minusSeconds(9000),
-                        Optional.empty());
+                        Optional.empty(),
+                        List.of());
 
         Lane lane =
                 chart(60, 1, _ -> writes(1, 0))
@@ -567,15 +570,18 @@ class PagesTest {
         var state = ManagerState.open(stateRoot).clusterDirectory("dev");
         ConditionPeriod.recordEnded(
                 state,
-                List.of(
-                        condition(Reason.MEMBER_UNHEALTHY, "dev-3 is down", ""),
-                        condition(
-                                Reason.NO_FAILURE_TOLERANCE, "the next failure loses quorum", "")),
-                NOW);
+                NOW.minusSeconds(90),
+                Observation.of(Condition.of(Reason.MEMBER_UNHEALTHY, "dev-3 is down"), NOW));
         ConditionPeriod.recordEnded(
                 state,
-                List.of(Condition.of(Reason.DISK_SLOW, MARKUP).withSince(NOW)),
-                NOW.plusSeconds(600));
+                NOW.minusSeconds(90),
+                Observation.of(
+                        Condition.of(Reason.NO_FAILURE_TOLERANCE, "the next failure loses quorum"),
+                        NOW));
+        ConditionPeriod.recordEnded(
+                state,
+                NOW,
+                Observation.of(Condition.of(Reason.DISK_SLOW, MARKUP), NOW.plusSeconds(600)));
 
         String html = body(pages().handle(TestRequests.of("/clusters/dev")));
 

@@ -117,18 +117,19 @@ public final class ActivityService {
     public List<ConditionPeriod> conditions(String cluster, Instant from, Instant to)
             throws IOException {
         try (var opened = clusters.open(cluster)) {
-            return ConditionPeriod.read(opened.state(), from, to);
+            return ConditionPeriod.read(opened.state(), from, to, clock.instant());
         }
     }
 
     /// Returns the operations, events and incidents that the state still has.
     public HistoryReport history(@Nullable String cluster) throws IOException {
         try (var opened = clusters.open(cluster)) {
+            Instant now = clock.instant();
             List<ConditionPeriod> periods =
-                    ConditionPeriod.read(opened.state(), Instant.EPOCH, clock.instant());
+                    ConditionPeriod.read(opened.state(), Instant.EPOCH, now, now);
             boolean archives = opened.spec().backup().archive().isPresent();
             return new HistoryReport(
-                    operations.history(opened), IncidentPeriod.of(periods, archives));
+                    operations.history(opened), IncidentPeriod.of(periods, archives, now));
         }
     }
 

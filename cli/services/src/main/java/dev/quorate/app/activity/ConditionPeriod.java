@@ -1,6 +1,11 @@
 package dev.quorate.app.activity;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+
 import dev.quorate.app.status.ActiveConditions;
+import dev.quorate.app.status.Observation;
+import dev.quorate.app.status.Unobserved;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.manager.state.RecordLog;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -16,34 +21,35 @@ import java.util.stream.Stream;
 ///
 /// @param reason text, because a later release may no longer have the reason
 /// @param subject see [Condition]; empty if there is none, or an earlier release did not record it
-/// @param message the last message of the condition
-/// @param to empty while the condition applies
+/// @param message the first message of the condition; up to 0.2.0, the last
+/// @param to the first check that showed the condition gone; empty until then
+/// @param unobserved the times within the period in which no daemon checked the condition
 public record ConditionPeriod(
         String reason,
         Condition.Severity severity,
         Optional<String> subject,
         String message,
         Instant from,
-        Optional<Instant> to) {
-    /// Logs the conditions that have ended between two checks. It does not wait for an unavailable
-    /// state.
-    public static void recordEnded(StoredClusterState state, List<Condition> ended, Instant now)
+        Optional<Instant> to,
+        @JsonSetter(nulls = Nulls.AS_EMPTY) List<Unobserved> unobserved) {
+    /// Logs a condition that a check has found gone. It does not wait for an unavailable state.
+    ///
+    /// @param seen includes that check
+    public static void recordEnded(StoredClusterState state, Instant since, Observation seen)
             throws IOException {
-        for (Condition condition : ended) {
-            if (condition.needsAttention() && state.store().problem().isEmpty()) {
-
-                log(state).append(of(condition, now, Optional.of(now)));
-            }
+        if (state.store().problem().isEmpty()) {
+            log(state).append(of(seen, since, Optional.of(seen.seenAt())));
         }
     }
 
     /// Returns the periods that overlap a range, oldest first.
-    static List<ConditionPeriod> read(StoredClusterState state, Instant from, Instant to)
-            throws IOException {
+    public static List<ConditionPeriod> read(
+            StoredClusterState state, Instant from, Instant to, Instant now) throws IOException {
+        ActiveConditions active = ActiveConditions.load(state);
         Stream<ConditionPeriod> current =
-                ActiveConditions.read(state).stream()
+                active.conditions().stream()
                         .filter(Condition::needsAttention)
-                        .map(each -> of(each, to, Optional.empty()));
+                        .map(each -> ongoing(each, active, now));
         return Stream.concat(log(state).read().stream(), current)
                 .filter(each -> !each.from.isAfter(to) && !each.to.orElse(to).isBefore(from))
                 .sorted(Comparator.comparing(ConditionPeriod::from))
@@ -64,14 +70,25 @@ public record ConditionPeriod(
         return to.orElse(Instant.MAX);
     }
 
-    private static ConditionPeriod of(Condition condition, Instant now, Optional<Instant> end) {
+    private static ConditionPeriod ongoing(
+            Condition condition, ActiveConditions active, Instant now) {
+        Instant since = condition.since().orElse(now);
+        Observation seen = active.observationOf(condition).orElse(Observation.of(condition, since));
+        if (seen.isOverdue(since, now)) {
+            seen = seen.checked(condition, now, true);
+        }
+        return of(seen, since, Optional.empty());
+    }
+
+    private static ConditionPeriod of(Observation seen, Instant since, Optional<Instant> end) {
         return new ConditionPeriod(
-                condition.reason().text(),
-                condition.severity(),
-                Optional.of(condition.subject()).filter(subject -> !subject.isEmpty()),
-                condition.message(),
-                condition.since().orElse(now),
-                end);
+                seen.reason(),
+                seen.severity(),
+                Optional.of(seen.subject()).filter(subject -> !subject.isEmpty()),
+                seen.message(),
+                since,
+                end,
+                seen.unobserved());
     }
 
     private static RecordLog<ConditionPeriod> log(StoredClusterState state) {

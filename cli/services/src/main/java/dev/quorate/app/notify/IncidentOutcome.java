@@ -1,14 +1,15 @@
 package dev.quorate.app.notify;
 
 import dev.quorate.Subcommand;
-import dev.quorate.Text;
+import dev.quorate.app.activity.ConditionPeriod;
+import dev.quorate.app.activity.IncidentPeriod;
+import dev.quorate.app.status.Unobserved;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.Incident;
 import dev.quorate.manager.observe.Quorum;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -23,11 +24,18 @@ record IncidentOutcome(String summary, List<String> details) {
     /// The owner of an adopted cluster may have repaired it.
     private static final String WITHOUT_REPAIR = " without a repair by Quorate";
 
+    private static final int CAUSES_MAX = 5;
+
     /// Describes an incident whose conditions have all ended.
     static IncidentOutcome of(OpenIncident incident, ClusterCheck check) {
         Optional<Incident.Context> present = check.repairs().present().get();
-        String summary = outcome(incident, check) + after(incident, check.now());
+        List<IncidentPeriod> recorded = recorded(incident, check);
+        String summary = outcome(incident, check) + after(incident, recorded, check.now());
         var details = new ArrayList<String>();
+        // A member that keeps failing in turn with another must not make the message too large.
+        for (IncidentPeriod each : recorded.stream().limit(CAUSES_MAX).toList()) {
+            details.add("Cause: %s, for %s".formatted(each.cause(), each.durationText()));
+        }
         if (present.isPresent()) {
             Quorum quorum = present.get().view().quorum();
             if (quorum.voters() > 0) {
@@ -47,9 +55,33 @@ record IncidentOutcome(String summary, List<String> details) {
         return new IncidentOutcome(summary, details);
     }
 
-    /// Describes an incident whose end this daemon has seen, but not the present state.
-    static IncidentOutcome handedOver(OpenIncident incident, Instant now) {
-        return new IncidentOutcome(ended(incident) + after(incident, now), List.of());
+    /// Returns the entries of the history that a channel was told about as this incident.
+    private static List<IncidentPeriod> recorded(OpenIncident incident, ClusterCheck check) {
+        boolean archives =
+                check.repairs()
+                        .present()
+                        .get()
+                        .flatMap(present -> present.recovery().spec().backup().archive())
+                        .isPresent();
+        // A condition that still applies has become another incident.
+        List<ConditionPeriod> ended =
+                check.periodsSince().apply(incident.beganAt()).stream()
+                        .filter(period -> period.to().isPresent())
+                        .toList();
+        return IncidentPeriod.containing(
+                condition ->
+                        incident.has(condition)
+                                || incident.alerts().stream()
+                                        .anyMatch(alert -> alert.isAbout(condition)),
+                ended,
+                archives,
+                check.now());
+    }
+
+    /// Describes an incident whose end this daemon has seen. It reads neither the present state nor
+    /// how much of the incident was observed.
+    static IncidentOutcome handedOver(OpenIncident incident) {
+        return new IncidentOutcome(ended(incident), List.of());
     }
 
     /// Describes an incident that has not ended, but that nothing monitors any longer.
@@ -102,8 +134,14 @@ record IncidentOutcome(String summary, List<String> details) {
                 + " ended";
     }
 
-    private static String after(OpenIncident incident, Instant now) {
-        Duration lasted = Duration.between(incident.beganAt(), incident.endedAt().orElse(now));
-        return " after " + Text.duration(lasted.abs().truncatedTo(ChronoUnit.SECONDS));
+    private static String after(OpenIncident incident, List<IncidentPeriod> recorded, Instant now) {
+        Instant end = incident.endedAt().orElse(now);
+        Duration unknown =
+                Unobserved.within(
+                        recorded.stream().flatMap(each -> each.unobserved().stream()).toList(),
+                        incident.beganAt(),
+                        end);
+        Duration observed = Duration.between(incident.beganAt(), end).abs().minus(unknown);
+        return " after " + IncidentPeriod.durationText(observed, unknown);
     }
 }

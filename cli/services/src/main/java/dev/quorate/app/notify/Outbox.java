@@ -116,7 +116,7 @@ public final class Outbox {
                 incidents.remove(each -> each.cluster().equals(cluster)).stream()
                         .filter(OpenIncident::quiet)
                         .flatMap(each ->
-                                each.resolved(IncidentOutcome.handedOver(each, now), now).stream())
+                                each.resolved(IncidentOutcome.handedOver(each), now).stream())
                         .toList());
         // A repeated resolution would end an alert that the other daemon has sent since.
         resolved.values().removeIf(alert -> alert.cluster().equals(cluster));

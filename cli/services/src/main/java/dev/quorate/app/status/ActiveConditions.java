@@ -1,5 +1,8 @@
 package dev.quorate.app.status;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.StateStore;
@@ -12,17 +15,39 @@ import java.util.Optional;
 
 /// The conditions that the daemon has reported as begun and not yet as ended. They are stored for
 /// `daemon status`, and so that a restarted daemon does not report them again.
-public record ActiveConditions(int format, List<Condition> conditions) {
+///
+/// @param observations one for each condition that needs attention; 0.2.0 did not record them
+public record ActiveConditions(
+        int format,
+        List<Condition> conditions,
+        @JsonSetter(nulls = Nulls.AS_EMPTY) List<Observation> observations) {
     private static final int FORMAT = 1;
+
+    public static ActiveConditions of(List<Condition> conditions, List<Observation> observations) {
+        return new ActiveConditions(FORMAT, List.copyOf(conditions), List.copyOf(observations));
+    }
+
+    /// Returns no conditions if no daemon has run or the file is corrupt.
+    public static ActiveConditions load(StoredClusterState state) throws IOException {
+        return file(state).readIfValid().orElse(of(List.of(), List.of()));
+    }
+
+    public void save(StoredClusterState state) throws IOException {
+        file(state).write(this, StateStore.Durability.NONE);
+    }
+
+    public Optional<Observation> observationOf(Condition condition) {
+        return observations.stream().filter(each -> each.isAbout(condition)).findFirst();
+    }
 
     /// Returns an empty list if no daemon has run or the file is corrupt.
     public static List<Condition> read(StoredClusterState state) throws IOException {
-        return file(state).readIfValid().map(ActiveConditions::conditions).orElse(List.of());
+        return load(state).conditions();
     }
 
     public static void write(StoredClusterState state, List<Condition> conditions)
             throws IOException {
-        file(state).write(new ActiveConditions(FORMAT, conditions), StateStore.Durability.NONE);
+        of(conditions, List.of()).save(state);
     }
 
     /// Returns the last reported failure or clock skew of the backup store, which only the daemon

@@ -2,6 +2,7 @@ package dev.quorate.app.activity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.app.status.Unobserved;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 
@@ -24,14 +25,56 @@ class IncidentPeriodTest {
                                         "",
                                         "the cluster has 4 voters",
                                         14,
-                                        32),
-                                period(
-                                        Reason.MEMBER_UNHEALTHY,
-                                        "prod-6",
-                                        "prod-6 is starting",
-                                        16,
-                                        30)))
+                                        32)))
                 .containsExactly("0 32s MemberUnhealthy: prod-3 is down");
+    }
+
+    @Test
+    void memberThatFailsDuringAReplacementIsNamed() {
+        assertThat(
+                        incidents(
+                                down("prod-3", 0, 12),
+                                period(Reason.MEMBERS_MISSING, "", "4 voters", 14, 32),
+                                down("prod-6", 16, 30)))
+                .containsExactly("0 32s MemberUnhealthy: prod-3 and prod-6 are down");
+    }
+
+    @Test
+    void memberThatFailsAfterAnotherHasRecoveredHasItsOwnIncident() {
+        assertThat(
+                        incidents(
+                                period(Reason.NO_FAILURE_TOLERANCE, "", "no tolerance", 0, 20),
+                                down("prod-1", 0, 8),
+                                down("prod-2", 10, 20),
+                                period(Reason.NO_FAILURE_TOLERANCE, "", "no tolerance", 30, 35),
+                                down("prod-3", 30, 35)))
+                .containsExactly(
+                        "0 8s MemberUnhealthy: prod-1 is down",
+                        "10 10s MemberUnhealthy: prod-2 is down",
+                        "30 5s MemberUnhealthy: prod-3 is down");
+    }
+
+    @Test
+    void restoreIsNotTheCauseOfTheOutageThatItEnds() {
+        assertThat(
+                        incidents(
+                                period(Reason.QUORUM_LOST, "", "quorum lost", 0, 60),
+                                down("prod-1", 0, 60),
+                                down("prod-2", 0, 60),
+                                period(Reason.LIFECYCLE_INCOMPLETE, "", "restoring", 20, 58)))
+                .containsExactly("0 1m QuorumLost: quorum lost; prod-1 and prod-2 are down");
+    }
+
+    @Test
+    void timeThatSeveralConditionsHaveMissedIsUnknownOnce() {
+        var stopped = new Unobserved(Instant.ofEpochSecond(17), Instant.ofEpochSecond(258));
+
+        assertThat(
+                        incidents(
+                                period(Reason.QUORUM_LOST, "", "quorum lost", 0, 258, stopped),
+                                period(Reason.ARCHIVE_FAILING, "", "fails", 5, 258, stopped),
+                                period(Reason.RPO_MISSED, "", "RPO missed", 60, 260)))
+                .containsExactly("0 at least 19s (4m1s unknown) QuorumLost: quorum lost");
     }
 
     @Test
@@ -100,14 +143,15 @@ class IncidentPeriodTest {
                         Optional.empty(),
                         "text",
                         Instant.ofEpochSecond(5),
-                        Optional.of(Instant.ofEpochSecond(9)));
+                        Optional.of(Instant.ofEpochSecond(9)),
+                        List.of());
 
         assertThat(incidents(down("prod-3", 0, 12), unknown))
                 .containsExactly("0 12s MemberUnhealthy: prod-3 is down", "5 4s Retired: text");
     }
 
     private static List<String> incidents(ConditionPeriod... periods) {
-        return IncidentPeriod.of(List.of(periods), true).stream()
+        return IncidentPeriod.of(List.of(periods), true, Instant.ofEpochSecond(9999)).stream()
                 .map(each ->
                         "%d %s %s: %s"
                                 .formatted(
@@ -123,13 +167,19 @@ class IncidentPeriodTest {
     }
 
     private static ConditionPeriod period(
-            Reason reason, String subject, String message, int from, int to) {
+            Reason reason,
+            String subject,
+            String message,
+            int from,
+            int to,
+            Unobserved... unobserved) {
         return new ConditionPeriod(
                 reason.text(),
                 reason.severity(),
                 Optional.of(subject).filter(text -> !text.isEmpty()),
                 message,
                 Instant.ofEpochSecond(from),
-                to == ONGOING ? Optional.empty() : Optional.of(Instant.ofEpochSecond(to)));
+                to == ONGOING ? Optional.empty() : Optional.of(Instant.ofEpochSecond(to)),
+                List.of(unobserved));
     }
 }

@@ -139,6 +139,7 @@ class DaemonConfigTest {
                                 List.of(incident),
                                 _ -> false,
                                 Repairs.UNKNOWN,
+                                _ -> List.of(),
                                 config,
                                 Instant.EPOCH),
                         "Members",

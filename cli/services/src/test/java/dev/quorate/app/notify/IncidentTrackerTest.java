@@ -3,6 +3,8 @@ package dev.quorate.app.notify;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Remedy;
+import dev.quorate.app.activity.ConditionPeriod;
+import dev.quorate.app.status.Unobserved;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.Incident;
@@ -13,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -33,6 +36,7 @@ class IncidentTrackerTest {
     private Instant now = Instant.parse("2026-01-01T12:00:00Z");
     private Repairs repairs = Repairs.UNKNOWN;
     private Set<Condition> planned = Set.of();
+    private final List<ConditionPeriod> recorded = new ArrayList<>();
 
     @Test
     void outageThatGrowsAndHealsInStagesHasOneResolution() {
@@ -318,6 +322,49 @@ class IncidentTrackerTest {
         assertThat(texts().getLast()).contains("after 1m15s");
     }
 
+    @Test
+    void resolutionLeavesOutTheTimeWithoutADaemon() {
+        repairs = deciding(replacing("m2"));
+        Instant start = now;
+        lasts(17, down("m2"));
+        var stopped = new Unobserved(now, now.plusSeconds(241));
+        now = stopped.to();
+        record(down("m2"), start, stopped);
+        lasts(30);
+
+        assertThat(texts().getLast())
+                .isEqualTo(
+                        "prod: m2 was replaced by m4 after at least 17s (4m1s unknown)\n"
+                                + "Cause: m2 is down, for at least 17s (4m1s unknown)");
+    }
+
+    @Test
+    void resolutionGivesEachMemberItsOwnDuration() {
+        lasts(8, down("a"));
+        record(down("a"), now.minusSeconds(8));
+        lasts(10);
+        lasts(5, down("b"));
+        record(down("b"), now.minusSeconds(5));
+        record(STORE, now.minusSeconds(5));
+        lasts(30);
+
+        assertThat(texts().getLast())
+                .endsWith("\nCause: a is down, for 8s\nCause: b is down, for 5s");
+    }
+
+    /// Records a condition that ends now.
+    private void record(Condition condition, Instant from, Unobserved... unobserved) {
+        recorded.add(
+                new ConditionPeriod(
+                        condition.reason().text(),
+                        condition.severity(),
+                        Optional.of(condition.subject()),
+                        condition.message(),
+                        from,
+                        Optional.of(now),
+                        List.of(unobserved)));
+    }
+
     private List<String> texts() {
         return new Outbox(state, channel)
                 .notifications().stream()
@@ -385,6 +432,7 @@ class IncidentTrackerTest {
                                     incidents,
                                     planned::contains,
                                     repairs,
+                                    _ -> recorded,
                                     DaemonConfig.NONE,
                                     time));
         }

@@ -65,6 +65,7 @@ class OutboxTest {
                             Incident.of(conditions, Optional.empty()),
                             _ -> false,
                             Repairs.UNKNOWN,
+                            _ -> List.of(),
                             DaemonConfig.NONE,
                             time));
         }

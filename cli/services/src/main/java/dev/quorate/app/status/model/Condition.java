@@ -226,6 +226,11 @@ public record Condition(
                 && reason != Reason.NOTIFICATION_REJECTED;
     }
 
+    /// Returns whether only a probe of the members shows that this condition has ended.
+    public boolean needsProbe() {
+        return type == Type.AVAILABILITY || type == Type.REDUNDANCY;
+    }
+
     public boolean needsAttention() {
         return severity != Severity.INFO;
     }

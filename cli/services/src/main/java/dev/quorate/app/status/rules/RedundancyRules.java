@@ -9,6 +9,7 @@ import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.Incident;
 import dev.quorate.app.status.model.MemberStatus;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Quorum;
@@ -16,7 +17,10 @@ import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.state.LockManager.Holder;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -35,6 +39,12 @@ final class RedundancyRules {
                     RedundancyRules::unhealthyMembers,
                     RedundancyRules::unreachableServers,
                     Rule.single(RedundancyRules::zoneMajority));
+
+    /// The start of a process is derived from the boot time, which Linux reports in whole seconds.
+    private static final Duration START_TIME_ERROR = Duration.ofSeconds(2);
+
+    /// A member that is silent for longer may have failed again.
+    private static final Duration START_TIME_MAX = Duration.ofMinutes(1);
 
     private RedundancyRules() {}
 
@@ -142,7 +152,7 @@ final class RedundancyRules {
                         Condition.of(
                                         Reason.MEMBER_UNHEALTHY,
                                         member.label(),
-                                        describe(member, facts.view()) + inPod(facts, member))
+                                        describe(member, facts) + inPod(facts, member))
                                 .withRemedy(MemberRemedies.forMember(facts, member)));
             }
         }
@@ -184,7 +194,8 @@ final class RedundancyRules {
     }
 
     /// Says which of SSH and etcd fail for a member.
-    private static String describe(MemberStatus member, ClusterView view) {
+    private static String describe(MemberStatus member, ClusterFacts facts) {
+        ClusterView view = facts.view();
         var server =
                 view.host(member.host())
                         .filter(host -> !host.spec().local() && host.answered().isEmpty());
@@ -205,6 +216,12 @@ final class RedundancyRules {
             return "%s is running, but Quorate cannot use it: %s"
                     .formatted(member.label(), refusal.get().reason());
         }
+        if (isRestarting(member, facts)) {
+            return member.label() + " is starting again after its process exited";
+        }
+        if (member.state() == MemberStatus.State.DOWN && !view.adopted() && server.isEmpty()) {
+            return member.label() + " has exited";
+        }
         if (server.isEmpty()
                 || (server.get().reachable() && member.state() != MemberStatus.State.UNREACHABLE)) {
             return member.describe();
@@ -221,6 +238,28 @@ final class RedundancyRules {
                     + server.get().inspectionError();
         }
         return member.label() + " is unreachable: neither SSH nor etcd responds";
+    }
+
+    /// Returns whether the running operation has started a member that had run before, and etcd
+    /// does not respond yet. A repair is often faster than the checks that would find it down.
+    private static boolean isRestarting(MemberStatus member, ClusterFacts facts) {
+        Optional<Instant> started =
+                facts.view()
+                        .host(member.host())
+                        .filter(host -> host.reachable() && hasJoined(host))
+                        .flatMap(HostView::runningSince);
+        Optional<Holder> operation = facts.manager().operation();
+        return member.state() == MemberStatus.State.UNREACHABLE
+                && started.isPresent()
+                && operation.isPresent()
+                && started.get().plus(START_TIME_MAX).isAfter(facts.view().at())
+                && started.get().plus(START_TIME_ERROR).isAfter(operation.get().since());
+    }
+
+    private static boolean hasJoined(HostView host) {
+        return host.dataOwner()
+                .filter(owner -> owner.stage() == DataOwner.Stage.JOINED)
+                .isPresent();
     }
 
     private static String failedAccess(HostView host) {
