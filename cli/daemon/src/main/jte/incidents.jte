@@ -8,7 +8,7 @@
     @for(var incident : shown)
       <tr>
         <td class="nowrap wide muted">${TimeRange.second(incident.startedAt())}</td>
-        <td data-label="Duration" class="${incident.unobserved().isEmpty() ? "nowrap" : "double"}">${incident.durationText()}</td>
+        <td data-label="Duration" class="${incident.unobserved().isEmpty() ? "nowrap" : "nowrap double"}">${incident.durationText()}</td>
         <td data-label="Severity">@template.state(Mark.of(incident.severity()), incident.severity().text())</td>
         <td class="wide">${Text.printable(incident.cause())}</td>
       </tr>

@@ -69,7 +69,7 @@ class ClusterHistoryTest {
             var wait = ClusterEvent.of(now, "wait", "grace period", "daemon");
             cluster.state().append(wait);
             cluster.state().append(wait.ended(now));
-            cluster.state().append(ClusterEvent.of(now, "wait", "still waiting", "daemon"));
+            cluster.state().append(ClusterEvent.of(now, "wait", "waiting for a lock", "daemon"));
             var intent = new Intent.Repair();
             Journal.Writer repair =
                     cluster.state()
@@ -91,7 +91,7 @@ class ClusterHistoryTest {
         assertThat(shell.run("cluster", "history", "dev").out())
                 .contains(
                         "Z  replaced dev-3 with dev-4 (repair)",
-                        "still waiting",
+                        "Z  waiting for a lock",
                         "1 period in which the daemon only waited")
                 .doesNotContain("grace period");
         assertThat(shell.run("cluster", "history", "dev", "--waits").out())

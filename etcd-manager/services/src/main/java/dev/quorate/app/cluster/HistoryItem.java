@@ -138,7 +138,7 @@ public record HistoryItem(
         if (id.isPresent()) {
             return operationTitle();
         }
-        if (SELF_EXPLANATORY.contains(kind)) {
+        if (SELF_EXPLANATORY.contains(kind) || command.startsWith("waiting ")) {
             return command;
         }
         return (kind + " " + reason).strip() + ": " + command;
