@@ -1,7 +1,6 @@
 package dev.quorate.web.pages;
 
 import dev.quorate.Text;
-import dev.quorate.app.activity.KeyUsage;
 import dev.quorate.app.activity.RestoreAdvice;
 import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.app.status.model.MemberFigures;
@@ -11,7 +10,6 @@ import dev.quorate.app.status.model.Statement;
 import dev.quorate.app.status.model.Statement.Topic;
 import dev.quorate.restore.revert.ChangeSpan;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -85,32 +83,6 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
         };
     }
 
-    static List<Fact> keys(Optional<ClusterStatus> status, KeyUsage usage) {
-        var total = usage.snapshot().map(KeyUsage.Snapshot::total);
-        var facts = new ArrayList<Fact>();
-        status.ifPresent(known -> facts.addAll(List.of(database(known), reclaimable(known))));
-        facts.add(
-                new Fact(
-                        "Current keys",
-                        total.map(size -> Text.size(size.bytes())).orElse(UNKNOWN),
-                        usage.snapshot().map(Fact::keyCount).orElse("")));
-        facts.add(
-                new Fact(
-                        "Old versions",
-                        total.map(size -> Text.size(size.historyBytes())).orElse(UNKNOWN),
-                        "freed by compaction"));
-        return facts;
-    }
-
-    private static String keyCount(KeyUsage.Snapshot snapshot) {
-        long keys = snapshot.total().keys();
-        return "%s %s as of %s"
-                .formatted(
-                        Text.number(keys),
-                        keys == 1 ? "key" : "keys",
-                        TimeRange.minute(snapshot.takenAt()));
-    }
-
     static List<Fact> changes(RestoreAdvice.Changes changes) {
         ChangeSpan window = changes.window();
         String end = TimeRange.second(window.notAfter()) + " UTC";
@@ -170,26 +142,6 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
     /// Formats a rate so that rare writes do not appear as none.
     static String rate(double perMinute) {
         return perMinute > 0 && perMinute < 1 ? "<1" : Text.number(Math.round(perMinute));
-    }
-
-    private static Fact database(ClusterStatus status) {
-        return of(status.statement(Topic.DATABASE));
-    }
-
-    /// Returns the part of the largest database that defragmentation would free.
-    private static Fact reclaimable(ClusterStatus status) {
-        var free =
-                status.members().stream()
-                        .filter(member -> member.dbSize().equals(status.databaseSize()))
-                        .flatMap(member ->
-                                member
-                                        .dbSize()
-                                        .flatMap(size ->
-                                                member.dbSizeInUse().map(used -> size - used))
-                                        .stream())
-                        .findFirst();
-        return new Fact(
-                "Free pages", free.map(Text::size).orElse(UNKNOWN), "freed by defragmentation");
     }
 
     private Fact markedIf(boolean applies, Mark wanted) {
