@@ -56,8 +56,10 @@ public record RemedyRenderer(
         /// @param added the option and its values
         boolean offers(List<String> added);
 
-        /// Returns the value of `-c`, which may be from a recovery kit.
-        Optional<String> namedCluster();
+        boolean onTerminal();
+
+        /// Returns the cluster that the command creates or acts on, if it was named.
+        Optional<String> changedCluster();
 
         /// Returns false if the command's store options and kit are for another cluster.
         boolean concerns(String cluster);
@@ -135,7 +137,7 @@ public record RemedyRenderer(
         return switch (step.kind()) {
             case QUORATE -> forAnotherShell(withAccess(withCluster(step)));
             case RERUN -> forAnotherShell(step);
-            case REPEAT -> repeated("quorate", step);
+            case REPEAT -> forAnotherShell(repeated("quorate", step));
             // sudo drops the shell's variables.
             case REPEAT_AS_ROOT -> repeated("sudo " + assignments() + "quorate", step);
             case SHELL, CHECK -> step;
@@ -151,12 +153,13 @@ public record RemedyRenderer(
                 || step.runs(Subcommand.CLUSTER_ADOPT)) {
             return step;
         }
-        return step.withCluster(running.get().namedCluster());
+        return step.withCluster(running.get().changedCluster());
     }
 
-    /// The shell that has started the running command already has its variables.
+    /// A script sets its variables itself. A person may have put them before only one command.
     private RemedyStep forAnotherShell(RemedyStep step) {
-        if (running.isPresent() || !step.text().startsWith("quorate ")) {
+        boolean inScript = running.isPresent() && !running.get().onTerminal();
+        if (inScript || !step.text().startsWith("quorate ")) {
             return step;
         }
         return step.withText(assignments() + step.text());

@@ -13,6 +13,10 @@ import java.util.regex.Pattern;
 
 /// Decides which requests reach the dashboard and the API, and exchanges login links for cookies.
 public record AccessControl(Credentials credentials, Optional<ServerCertificate> certificate) {
+    /// As a plain line, the command gets no variables. Only a client that has logged in may learn
+    /// where the state is.
+    private static final Remedy UI = Remedy.shell(Subcommand.UI.run().text());
+
     private static final Pattern HOST =
             Pattern.compile("(?:([\\w.-]+)|\\[([0-9a-fA-F:.]+)])(?::([0-9]{1,5}))?");
     private static final Pattern LOOPBACK =
@@ -51,13 +55,11 @@ public record AccessControl(Credentials credentials, Optional<ServerCertificate>
             throw refused(
                     "the Host header names neither loopback nor, with TLS, a host in the"
                             + " certificate",
-                    Subcommand.UI.run().comment("prints the address"));
+                    UI.comment("prints the address"));
         }
         var origin = (transport == Transport.TLS ? "https://" : "http://") + host.group();
         if (!request.header("Origin").orElse(origin).equalsIgnoreCase(origin)) {
-            throw refused(
-                    "the Origin header names another site",
-                    Subcommand.UI.run().comment("prints the address"));
+            throw refused("the Origin header names another site", UI.comment("prints the address"));
         }
         return Optional.ofNullable(host.group(3)).orElse("default");
     }
@@ -128,9 +130,7 @@ public record AccessControl(Credentials credentials, Optional<ServerCertificate>
     private static OperatorException unauthenticated(String problem) {
         return ErrorCode.UNAUTHENTICATED.error(
                 problem,
-                Subcommand.UI
-                        .run()
-                        .comment("on the daemon's machine; prints a login link")
-                        .or(Subcommand.UI.with("--token").comment("prints an API token")));
+                UI.comment("on the daemon's machine, with its QUORATE_HOME; prints a login link")
+                        .or(UI.with("--token").comment("prints an API token")));
     }
 }

@@ -57,6 +57,19 @@ class ConditionMonitorTest {
         return condition(Condition.Reason.MEMBER_UNHEALTHY, member, member);
     }
 
+    @Test
+    void historyHasTheLastFiguresOfAMissedObjective() throws IOException {
+        var monitor = monitor();
+        for (int second = 0; second < 4; second++) {
+            var missed = condition(Condition.Reason.RPO_MISSED, "", "RPO is %ds".formatted(second));
+            monitor.check(List.of(missed), NOON.plusSeconds(10L * second));
+        }
+
+        assertThat(ConditionPeriod.read(state, NOON, NOON.plusSeconds(60), NOON.plusSeconds(30)))
+                .extracting(ConditionPeriod::message)
+                .containsExactly("RPO is 3s");
+    }
+
     @ParameterizedTest
     @EnumSource
     void reportsOnceDespiteChangingMessagesAndARestart(Condition.Reason type) throws IOException {

@@ -40,7 +40,11 @@ class AccessIT {
         var id = token.path("id").asString();
         assertThat(quorate.succeed("ui", "--list").out()).contains(id).doesNotContain(api.token());
         quorate.succeed("ui", "--revoke", id);
-        assertThat(api.send("/daemon").statusCode()).isEqualTo(401);
+        var refusal = api.send("/daemon");
+        assertThat(refusal.statusCode()).isEqualTo(401);
+        assertThat(refusal.body())
+                .contains("quorate ui")
+                .doesNotContain(quorate.stateRoot().toString());
         quorate.run("ui", "--revoke", id).expectRefusal(5, "quorate ui --list");
         assertThat(daemon.errors()).doesNotContain(api.token(), link.getQuery());
     }

@@ -434,8 +434,11 @@ class DashboardIT {
     @Test
     void reportsErrorsAsTheCommandsDo() throws Exception {
         var unknown = new ApiClient(api.port(), api.token(), "nowhere");
+        String ofCommand =
+                QUORATE.run("cluster", "status", "nowhere", "-o", "json").json().toString();
+        String withHome = "\"text\":\"QUORATE_HOME=" + QUORATE.stateRoot() + " quorate ";
         assertThat(unknown.get("/clusters/{name}", 404))
-                .isEqualTo(QUORATE.run("cluster", "status", "nowhere", "-o", "json").json());
+                .hasToString(ofCommand.replace("\"text\":\"quorate ", withHome));
         for (var path : api.document().path("paths").propertyNames()) {
             if (path.contains("{name}")) {
                 unknown.get(path + everyParameter(), 404);

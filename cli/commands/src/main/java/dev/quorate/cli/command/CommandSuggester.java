@@ -159,7 +159,17 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
     }
 
     @Override
-    public Optional<String> namedCluster() {
+    public boolean onTerminal() {
+        return environment.terminal();
+    }
+
+    @Override
+    public Optional<String> changedCluster() {
+        return given("--as").stream().skip(1).findFirst().or(this::namedCluster);
+    }
+
+    /// Returns the value of `-c`, which may be from a recovery kit.
+    private Optional<String> namedCluster() {
         OptionSpec option = commandLine.getCommandSpec().findOption("--cluster");
         return option == null ? Optional.empty() : Optional.ofNullable(option.getValue());
     }

@@ -163,6 +163,15 @@ class RemedyTest {
                 .isEqualTo(completed.replace("STATE", shell.stateRoot().toString()));
     }
 
+    @Test
+    void commandsOnATerminalNameAnotherStateDirectory() {
+        Environment piped = shell.environment();
+        var onTerminal = new Environment(piped.variables(), true, piped.input(), piped.clock());
+
+        assertThat(Shell.run(onTerminal, "cluster", "list").err())
+                .contains("QUORATE_HOME=" + shell.stateRoot() + " quorate cluster create");
+    }
+
     @ParameterizedTest
     @CsvSource({"'', inherited", "--identity given, given"})
     void identityDefaultsToTheVariable(String options, String file) {

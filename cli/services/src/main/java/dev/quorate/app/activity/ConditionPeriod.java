@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 ///
 /// @param reason text, because a later release may no longer have the reason
 /// @param subject see [Condition]; empty if there is none, or an earlier release did not record it
-/// @param message the first message of the condition; up to 0.2.0, the last
+/// @param message see [Observation#message]; up to 0.2.0, the last message
 /// @param to the first check that showed the condition gone; empty until then
 /// @param unobserved the times within the period in which no daemon checked the condition
 public record ConditionPeriod(

@@ -98,7 +98,18 @@ public final class Doctor {
     }
 
     private CheckResult health(String name) throws IOException, InterruptedException {
-        ClusterStatus status = statuses.status(name, Cluster.STATUS_TIMEOUT);
+        ClusterStatus status;
+        try {
+            status = statuses.status(name, Cluster.STATUS_TIMEOUT);
+        } catch (OperatorException failed) {
+            // The other checks may show the cause.
+            return new CheckResult(
+                    "cluster status",
+                    CheckStatus.FAILED,
+                    failed.problem(),
+                    "healthy",
+                    failed.remedy());
+        }
         if (status.health() == Health.HEALTHY) {
             return CheckResult.ok("cluster status", "healthy", "healthy");
         }

@@ -10,7 +10,8 @@ import java.util.List;
 /// Records the first message of an active condition, and when the daemon has checked it.
 ///
 /// @param reason text, because a later release may no longer have the reason
-/// @param message the first message. A later one may describe the repair instead of the fault.
+/// @param message for a fault of the members, the first message, because a later one may describe
+///   the repair. Otherwise the last, which has the current figures.
 /// @param severity the highest so far
 /// @param seenAt the last check that found the condition
 /// @param unobserved the times before `seenAt` without checks, in order
@@ -57,7 +58,8 @@ public record Observation(
         }
         Condition.Severity highest =
                 condition.severity().compareTo(severity) > 0 ? condition.severity() : severity;
-        return new Observation(reason, subject, message, highest, now, List.copyOf(times));
+        String text = condition.needsProbe() ? message : condition.message();
+        return new Observation(reason, subject, text, highest, now, List.copyOf(times));
     }
 
     /// Returns whether it is time to store the next check. A warning can last for months, so this

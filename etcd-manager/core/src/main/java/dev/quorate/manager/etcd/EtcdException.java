@@ -2,6 +2,8 @@ package dev.quorate.manager.etcd;
 
 /// A failed call to an etcd endpoint. The caller decides what it means for the cluster.
 public final class EtcdException extends Exception {
+    /// Part of the message of a timeout that may be this machine's fault.
+    public static final String OVERLOADED = "this machine was overloaded";
 
     private final Kind kind;
 

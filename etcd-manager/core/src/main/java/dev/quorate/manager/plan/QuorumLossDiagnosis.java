@@ -1,7 +1,9 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
+import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.HostView.Data;
@@ -42,6 +44,13 @@ record QuorumLossDiagnosis(PlanContext context) {
                                 host.answered().filter(status -> status.linearizable()).isEmpty())
                         .map(QuorumLossDiagnosis::named)
                         .toList();
+        if (context.view().endpointProblem().contains(EtcdException.OVERLOADED)) {
+            return new Refuse(
+                    ErrorCode.QUORUM_UNCONFIRMED,
+                    "cannot confirm quorum, because %s: the probes of the members on %s timed out; no action is taken"
+                            .formatted(EtcdException.OVERLOADED, String.join(", ", silent)),
+                    Remedy.shell("top").comment("find the load on this machine"));
+        }
         return new Refuse(
                 ErrorCode.QUORUM_UNCONFIRMED,
                 "cannot confirm quorum: members on %s may be running but do not serve linearizable reads; no action is taken, because the cause may be a network partition or a frozen process"

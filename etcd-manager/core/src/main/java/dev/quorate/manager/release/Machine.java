@@ -28,9 +28,8 @@ public record Machine(
 
     private static final Path ROOT_STATE = Path.of("/var/lib/quorate");
 
-    private static final List<String> SHARED_STATE_VARIABLES =
+    private static final List<String> SHARED_STATE_FILES =
             List.of(
-                    EtcdStateSettings.URL,
                     EtcdStateSettings.CACERT,
                     EtcdStateSettings.CERT,
                     EtcdStateSettings.KEY,
@@ -87,13 +86,20 @@ public record Machine(
         Path usual = place == RemedyStep.Place.SERVER_WITH_UNIT ? ROOT_STATE : defaultStateRoot();
         var assignments = new ArrayList<String>();
         if (!stateRoot().equals(usual)) {
-            assignments.add("QUORATE_HOME=" + ShellText.quoted(stateRoot().toString()));
+            assignments.add(assignment("QUORATE_HOME", stateRoot()));
         }
-        for (String name : SHARED_STATE_VARIABLES) {
+        variable(EtcdStateSettings.URL)
+                .ifPresent(url -> assignments.add(assignment(EtcdStateSettings.URL, url)));
+        for (String name : SHARED_STATE_FILES) {
             variable(name)
-                    .ifPresent(value -> assignments.add(name + "=" + ShellText.quoted(value)));
+                    .map(file -> Path.of(file).toAbsolutePath())
+                    .ifPresent(file -> assignments.add(assignment(name, file)));
         }
         return assignments;
+    }
+
+    private static String assignment(String name, Object value) {
+        return name + "=" + ShellText.quoted(value.toString());
     }
 
     public RemedyStep.Place place() {

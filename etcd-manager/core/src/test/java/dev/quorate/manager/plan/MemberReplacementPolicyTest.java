@@ -8,6 +8,7 @@ import static dev.quorate.manager.plan.model.Shape.Condition.WIPED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.HostView.ExitCause;
 import dev.quorate.manager.plan.model.Decision;
@@ -321,6 +322,19 @@ class MemberReplacementPolicyTest {
             assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.QUORUM_UNCONFIRMED);
             assertThat(cluster.refusal().remedy().lines()).isEqualTo(remedies.get(shape));
         }
+    }
+
+    @Test
+    void blamesThisMachineForProbesThatItsOverloadHasDelayed() {
+        var cluster = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY);
+        for (var member = 1; member <= 3; member++) {
+            cluster = cluster.timedOut(member, "timed out, while " + EtcdException.OVERLOADED);
+        }
+
+        var refusal = (Refuse) cluster.repair(Instant.EPOCH);
+        assertThat(refusal.error().problem())
+                .contains("cannot confirm quorum, because this machine was overloaded")
+                .doesNotContain("partition");
     }
 
     @Test

@@ -503,6 +503,7 @@ public final class InPlaceRun {
     /// Returns whether the outage began before this command, so that its length is unknown.
     private boolean wasDownBefore(Request request) {
         return cluster.restoring()
+                || !QuorumStarter.hasQuorum(cluster.view())
                 || cluster.files().rebuildsAllNodes()
                 || request.kind() == Request.Kind.RECOVERY;
     }

@@ -182,7 +182,7 @@ final class GrpcFailures {
                         ? "%s: %s timed out after %s"
                                 .formatted(where, call, Text.duration(deadline))
                         : "%s: %s: %s".formatted(where, call, errorText(status));
-        return ProcessorTime.SYSTEM.starved() ? text + ", while this machine was overloaded" : text;
+        return ProcessorTime.SYSTEM.starved() ? text + ", while " + EtcdException.OVERLOADED : text;
     }
 
     /// Describes a TLS failure. The JDK's own text for a certificate outside its validity is only

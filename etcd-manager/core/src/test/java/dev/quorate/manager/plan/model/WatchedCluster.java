@@ -106,6 +106,10 @@ public record WatchedCluster(
 
     /// Freezes a member's process, as SIGSTOP does.
     public WatchedCluster frozen(int number) {
+        return timedOut(number, "deadline exceeded");
+    }
+
+    public WatchedCluster timedOut(int number, String problem) {
         return host(
                 number,
                 at ->
@@ -116,7 +120,7 @@ public record WatchedCluster(
                                 Optional.of(NOW.minusSeconds(900)),
                                 at.data(),
                                 Optional.empty(),
-                                new NoResponse("deadline exceeded")));
+                                new NoResponse(problem)));
     }
 
     /// Makes a member and its host's disk unresponsive.
