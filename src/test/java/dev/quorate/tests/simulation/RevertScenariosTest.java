@@ -113,6 +113,43 @@ class RevertScenariosTest {
     }
 
     @Test
+    void revertsExactlyTheChangesThatANamedBackupLacks() throws IOException {
+        play(day -> {
+            day.put("/app/a", "good");
+            day.story.run("backup now --wait --name pre-upgrade").expect(0);
+            String window = "--prefix /app/ --from-backup pre-upgrade --until now";
+            day.revert("%s --dry-run", window).expect(0);
+            day.put("/app/a", "bad");
+            day.delete("/app/b");
+            day.put("/app/c", "bad");
+            day.backUp();
+
+            day.revert("%s --confirm prod", window).expect(0);
+
+            assertThat(day.app()).isEqualTo("a=good b=1");
+        });
+    }
+
+    @Test
+    void refusesAWindowThatABackupCannotStart() throws IOException {
+        play(day -> {
+            long good = day.put("/app/a", "good");
+            day.put("/app/a", "discarded");
+            day.story.run("backup now --wait --name old").expect(0);
+
+            day.revert("--prefix /app/ --since old --until now").expectRefusal(2, "--from-backup");
+            day.revert("--prefix /app/ --from-backup old").expectRefusal(2, "--until now");
+            day.revert("--prefix /app/ --from-backup old --until now-1h")
+                    .expectRefusal(2, "is before backup");
+            day.revert("--prefix /app/ --from-backup old --since now-1h --until now")
+                    .expectRefusal(2, "name one window");
+            day.restore(good);
+            day.revert("--prefix /app/ --from-backup old --until now")
+                    .expectRefusal(8, "was restored within the window");
+        });
+    }
+
+    @Test
     void warnsOfChangesThatMayBeSecondsOlderThanTheWindow() throws IOException {
         play(day -> {
             day.put("/app/a", "good");

@@ -19,7 +19,6 @@ import java.util.Optional;
 /// @param trusted whether the key of its [Catalog] accepts that signature
 /// @param verifications the relevant verification records signed by the manifest's key: the newest
 ///   overall and the newest of each level
-/// @param held whether a hold exempts the backup from retention
 /// @param complete whether the data object exists with the signed size, intact or not
 /// @param accepted whether the manifest's key has signed a [Suspicion.Acceptance]
 public record Backup(
@@ -27,7 +26,7 @@ public record Backup(
         SignatureStatus signatureStatus,
         boolean trusted,
         List<VerificationRecord> verifications,
-        boolean held,
+        RetentionHold hold,
         boolean complete,
         boolean accepted) {
     /// The problem reported after a HashKV mismatch, until a later HashKV verification succeeds.
@@ -40,6 +39,25 @@ public record Backup(
                 verifications.stream()
                         .sorted(Comparator.comparing(VerificationRecord::at))
                         .toList();
+    }
+
+    /// Describes a backup without the terms of its hold.
+    public Backup(
+            Manifest manifest,
+            SignatureStatus signatureStatus,
+            boolean trusted,
+            List<VerificationRecord> verifications,
+            boolean held,
+            boolean complete,
+            boolean accepted) {
+        this(
+                manifest,
+                signatureStatus,
+                trusted,
+                verifications,
+                held ? RetentionHold.UNREAD : RetentionHold.NONE,
+                complete,
+                accepted);
     }
 
     /// Describes a backup that this manager has just signed.
@@ -60,7 +78,17 @@ public record Backup(
 
     /// Returns this backup as if its data object existed.
     public Backup assumingComplete() {
-        return new Backup(manifest, signatureStatus, trusted, verifications, held, true, accepted);
+        return new Backup(manifest, signatureStatus, trusted, verifications, hold, true, accepted);
+    }
+
+    public Backup with(RetentionHold other) {
+        return new Backup(
+                manifest, signatureStatus, trusted, verifications, other, complete, accepted);
+    }
+
+    /// Returns whether the backup has a hold, which may have expired.
+    public boolean held() {
+        return hold.effective();
     }
 
     Backup markedFor(VerifyingKey key) {
@@ -69,7 +97,7 @@ public record Backup(
                 signatureStatus,
                 signatureStatus.isSignedBy(key),
                 verifications,
-                held,
+                hold,
                 complete,
                 accepted);
     }

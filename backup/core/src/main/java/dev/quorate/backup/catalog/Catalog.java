@@ -205,14 +205,51 @@ public record Catalog(
                 .filter(Backup::suspect);
     }
 
-    /// Finds a backup by an ID that the operator entered. If several have the same ID, it prefers
-    /// the trusted one.
+    /// Finds a backup by an ID or a name that the operator entered. If several have the same ID, it
+    /// prefers the trusted one.
     ///
-    /// @param text an ID, a unique ID prefix or [#LATEST]
+    /// @param text an ID, a unique ID prefix, a name or [#LATEST]
     /// @throws OperatorException [Failure#NOT_FOUND] if no backup matches, [Failure#BAD_INPUT] if
     ///   several do
     public Backup find(String text) {
-        return text.equals(LATEST) ? findLatest() : findById(text);
+        if (text.equals(LATEST)) {
+            return findLatest();
+        }
+        return HoldTerms.isName(text) ? findByName(text) : findById(text);
+    }
+
+    /// Returns the trusted backups with this name. Anyone who can write to the store can add
+    /// others.
+    public List<Backup> named(String name) {
+        return backups.stream()
+                .filter(backup ->
+                        backup.trusted() && backup.hold().name().equals(Optional.of(name)))
+                .toList();
+    }
+
+    private Backup findByName(String name) {
+        List<Backup> found = named(name);
+        if (found.size() == 1) {
+            return found.getFirst();
+        }
+        if (found.size() > 1) {
+            throw ambiguous("name", name, found);
+        }
+        if (!unread.backups().isEmpty()) {
+            throw unread.error("cannot find backup '%s'".formatted(name));
+        }
+        List<Backup> unknown =
+                backups.stream()
+                        .filter(backup -> backup.trusted() && backup.held())
+                        .filter(backup -> backup.hold().terms().isEmpty())
+                        .toList();
+        OperatorException missing = missing(name);
+        if (unknown.isEmpty()) {
+            throw missing;
+        }
+        throw missing.withProblem(
+                "%s; a damaged, revoked or unreadable hold may have had that name: %s"
+                        .formatted(missing.problem(), someIds(unknown)));
     }
 
     /// Returns the newest backup, or refuses. An operator must not get an older or a doubtful
@@ -258,7 +295,7 @@ public record Catalog(
                 && unread.backups().stream().anyMatch(id -> id.toString().startsWith(text))) {
             throw unread.error("cannot use backup '%s'".formatted(text));
         }
-        throw found.isEmpty() ? missing(text) : ambiguous(text, found);
+        throw found.isEmpty() ? missing(text) : ambiguous("ID", text, found);
     }
 
     private OperatorException missing(String text) {
@@ -268,19 +305,19 @@ public record Catalog(
                 Subcommand.BACKUP_LIST.on(cluster));
     }
 
-    private static OperatorException ambiguous(String text, List<Backup> found) {
-        var some =
+    private static OperatorException ambiguous(String kind, String text, List<Backup> found) {
+        return ErrorCode.USAGE.error(
+                "backup %s '%s' is ambiguous: it matches %s: %s"
+                        .formatted(kind, text, Text.count(found.size(), "backup"), someIds(found)),
+                Remedy.check("repeat the command with the full backup ID"));
+    }
+
+    private static String someIds(List<Backup> found) {
+        String some =
                 found.stream()
                         .limit(CANDIDATES_MAX)
                         .map(backup -> backup.id().toString())
                         .collect(Collectors.joining(", "));
-        return ErrorCode.USAGE.error(
-                "backup ID '%s' is ambiguous: it matches %s: %s%s"
-                        .formatted(
-                                text,
-                                Text.count(found.size(), "backup"),
-                                some,
-                                found.size() > CANDIDATES_MAX ? ", ..." : ""),
-                Remedy.check("repeat the command with the full backup ID"));
+        return found.size() > CANDIDATES_MAX ? some + ", ..." : some;
     }
 }

@@ -273,7 +273,7 @@ public final class CatalogReader {
                         read.signature(),
                         documents.trusts(read.signature()),
                         verifications(listed, read.manifest(), owner),
-                        hold.effective(),
+                        hold,
                         hasData(found, read.manifest()),
                         isAccepted(listed, read.manifest(), owner)),
                 hold.problem().map(why -> new Unreadable(holdKey(found.place()), why.text())));
@@ -286,7 +286,7 @@ public final class CatalogReader {
         }
         return signatureStatus instanceof SignatureStatus.Signed(var owner, _)
                 ? RetentionHold.read(store, holdKey(found.place()), found.place().id(), owner)
-                : new RetentionHold(true, Optional.empty());
+                : RetentionHold.UNREAD;
     }
 
     private ObjectKey holdKey(BackupObject place) {

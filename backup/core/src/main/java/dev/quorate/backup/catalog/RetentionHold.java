@@ -14,6 +14,7 @@ import dev.quorate.certs.VerifyingKey;
 
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -21,14 +22,43 @@ import java.util.stream.Stream;
 
 /// The result of reading a backup's `hold.json`.
 ///
-/// @param effective whether the hold protects the backup
+/// @param effective whether the hold counts; only retention decides whether it has expired
 /// @param problem why the hold is untrusted or invalid, if it is
-public record RetentionHold(boolean effective, Optional<Problem> problem) {
-    static final RetentionHold NONE = new RetentionHold(false, Optional.empty());
+/// @param terms empty unless the hold is intact and signed by the backup's owner. A damaged hold
+///   therefore has no name, and never expires.
+public record RetentionHold(
+        boolean effective, Optional<Problem> problem, Optional<HoldTerms> terms) {
+    public static final RetentionHold NONE =
+            new RetentionHold(false, Optional.empty(), Optional.empty());
+
+    /// A hold whose content is not known.
+    static final RetentionHold UNREAD = new RetentionHold(true, Optional.empty(), Optional.empty());
+
+    public static RetentionHold of(HoldTerms terms) {
+        return new RetentionHold(true, Optional.empty(), Optional.of(terms));
+    }
+
+    public Optional<String> name() {
+        return terms.flatMap(HoldTerms::name);
+    }
+
+    public Optional<Instant> expiresAt() {
+        return terms.flatMap(HoldTerms::expiresAt);
+    }
+
+    /// Returns whether the hold protects the backup until it is released.
+    public boolean permanent() {
+        return effective && expiresAt().isEmpty();
+    }
 
     /// The content of `hold.json`.
     @Versioned(format = 1)
-    public record Stored(String id, String reason, Optional<SplitBrain> splitBrain) {}
+    public record Stored(
+            String id,
+            String reason,
+            Optional<SplitBrain> splitBrain,
+            Optional<String> name,
+            Optional<Instant> expiresAt) {}
 
     /// The writes that members accepted beyond the source of an in-place restore or a quorum
     /// recovery.
@@ -106,19 +136,20 @@ public record RetentionHold(boolean effective, Optional<Problem> problem) {
                                 false,
                                 untrusted
                                         .map(why -> why + "; the hold is ignored")
-                                        .map(Problem::new))
+                                        .map(Problem::new),
+                                Optional.empty())
                         : invalidButEffective(untrusted.get().text());
             }
-            var held = json.as(Stored.class).id();
-            return held.equals(id.toString())
-                    ? new RetentionHold(true, Optional.empty())
+            Stored hold = json.as(Stored.class);
+            return hold.id().equals(id.toString())
+                    ? of(new HoldTerms(hold.name(), hold.reason(), hold.expiresAt()))
                     : invalidButEffective(
                             "stored under the wrong name: it is the hold of backup %s"
-                                    .formatted(held));
+                                    .formatted(hold.id()));
         } catch (NoSuchFileException released) {
             return NONE;
         } catch (UnreadableException mayBeReal) {
-            return new RetentionHold(true, Optional.empty());
+            return UNREAD;
         } catch (DocumentException damaged) {
             return invalidButEffective("cannot be read: " + damaged.getMessage());
         }
@@ -126,6 +157,8 @@ public record RetentionHold(boolean effective, Optional<Problem> problem) {
 
     private static RetentionHold invalidButEffective(String problem) {
         return new RetentionHold(
-                true, Optional.of(new Problem(problem + "; the backup is still treated as held")));
+                true,
+                Optional.of(new Problem(problem + "; the backup is still treated as held")),
+                Optional.empty());
     }
 }

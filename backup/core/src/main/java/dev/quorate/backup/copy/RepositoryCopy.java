@@ -372,14 +372,19 @@ public record RepositoryCopy(
                 pass.has(layout.manifest(lineage, place.id()))
                         && (pass.has(layout.data(lineage, place.id(), false))
                                 || pass.has(layout.data(lineage, place.id(), true)));
-        if (place.name().equals(RepositoryLayout.HOLD) && !(complete && pass.has(key))) {
+        if (place.name().equals(RepositoryLayout.HOLD)
+                && !(complete && hasPermanentHold(pass, key))) {
             // Manifests and verification records have a signed ID too, but no reason.
             var hold = pass.read(key);
-            CopyPass.requireName(
-                    hold.as(RetentionHold.Stored.class).id().equals(place.id().toString()));
+            var terms = hold.as(RetentionHold.Stored.class);
+            CopyPass.requireName(terms.id().equals(place.id().toString()));
             if (complete) {
-                pass.write(key, hold);
-            } else {
+                // A hold can only lose its end, so an older version cannot shorten the target's.
+                if (!pass.has(key) || terms.expiresAt().isEmpty()) {
+                    pass.write(key, hold);
+                }
+            } else if (terms.expiresAt().map(context.clock().instant()::isBefore).orElse(true)
+                    || !hasPruned(pass, place, pruned, context)) {
                 // Even if the target has pruned it, which may have happened before the hold
                 // arrived.
                 Document manifest = copyData(pass, place, context);
@@ -388,16 +393,36 @@ public record RepositoryCopy(
                 publish(pass, place, manifest);
             }
         } else if (place.name().equals(RepositoryLayout.MANIFEST) && !complete) {
-            if (context.secondary()
-                    && !pruned.containsKey(lineage)
-                    && pass.has(layout.pruned(lineage))) {
-                pruned.put(lineage, PrunedBackups.read(target, layout, lineage, trusted));
-            }
-            var record = pruned.get(lineage);
-            if (record == null || !record.contains(place.id())) {
+            if (!hasPruned(pass, place, pruned, context)) {
                 publish(pass, place, copyData(pass, place, context));
             }
         }
+    }
+
+    /// Returns whether the target has a hold that never expires, as a damaged one does.
+    private static boolean hasPermanentHold(CopyPass pass, ObjectKey key) throws IOException {
+        Optional<Document> hold = pass.inTarget(key);
+        if (hold.isEmpty()) {
+            return pass.has(key);
+        }
+        return hold.get().as(RetentionHold.Stored.class).expiresAt().isEmpty();
+    }
+
+    /// @param pruned the target's records that this run has read
+    private boolean hasPruned(
+            CopyPass pass,
+            BackupObject place,
+            Map<LineageId, PrunedBackups> pruned,
+            Context context)
+            throws IOException {
+        LineageId lineage = place.lineage();
+        if (context.secondary()
+                && !pruned.containsKey(lineage)
+                && pass.has(pass.layout.pruned(lineage))) {
+            pruned.put(lineage, PrunedBackups.read(target, pass.layout, lineage, trusted));
+        }
+        PrunedBackups record = pruned.get(lineage);
+        return record != null && record.contains(place.id());
     }
 
     /// Checks a backup and copies its data. Returns its manifest, which is not written yet.

@@ -6,6 +6,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.RetentionHold;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /// Deletes backups and segments, oldest first, while rechecking that the retained backup that
 /// supersedes them still exists. Listings can be stale, and other processes may delete objects too.
@@ -52,9 +54,16 @@ public final class BackupDeleter {
         }
     }
 
+    /// Deletes backups that have no hold.
+    public List<Manifest> remove(List<Manifest> expired) throws IOException {
+        return remove(expired, Set.of());
+    }
+
+    /// @param expiredHolds the backups whose hold has expired according to the plan
     /// @return the backups that were deleted
     /// @throws OperatorException [Failure#REFUSED] if the backup to retain is missing
-    public List<Manifest> remove(List<Manifest> expired) throws IOException {
+    public List<Manifest> remove(List<Manifest> expired, Set<Manifest> expiredHolds)
+            throws IOException {
         var removed = new ArrayList<Manifest>();
         for (var manifest : expired.stream().sorted(Comparator.comparing(Manifest::id)).toList()) {
             // An imported backup is alone in its lineage, so any backup of the cluster must remain
@@ -71,12 +80,25 @@ public final class BackupDeleter {
             if (!repository.complete(retainedBackup)) {
                 throw retainedMissing(retainedBackup, removed.size());
             }
-            if (repository.published(manifest) && !repository.holds().held(manifest, owner)) {
-                repository.delete(manifest);
+            if (repository.published(manifest)
+                    && deleteUnlessHeld(manifest, expiredHolds.contains(manifest))) {
                 removed.add(manifest);
             }
         }
         return removed;
+    }
+
+    /// Reads the hold again, because an operator may have placed or renewed it since the plan.
+    private boolean deleteUnlessHeld(Manifest manifest, boolean holdExpired) throws IOException {
+        RetentionHold hold = repository.holds().read(manifest, owner);
+        if (hold.permanent() || (hold.effective() && !holdExpired)) {
+            return false;
+        }
+        repository.delete(manifest);
+        if (hold.effective()) {
+            repository.holds().release(manifest);
+        }
+        return true;
     }
 
     /// Deletes archive segments, oldest first.

@@ -3,6 +3,7 @@ package dev.quorate.backup.repository;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.Subcommand;
+import dev.quorate.backup.catalog.HoldTerms;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.RetentionHold;
@@ -33,16 +34,28 @@ public final class RetentionHolds {
         this.layout = layout;
     }
 
-    /// Exempts a backup from retention. This is idempotent.
+    /// Exempts a backup from retention until it is released, and keeps its name. This is
+    /// idempotent.
     ///
     /// @param reason a note for other operators
     /// @throws OperatorException [Failure#NOT_FOUND] if the backup was deleted after it was listed
     public void hold(Manifest manifest, String reason, SigningKey key)
             throws IOException, InterruptedException {
+        Optional<String> name = read(manifest, key.verifyingKey()).name();
+        hold(manifest, new HoldTerms(name, reason, Optional.empty()), key);
+    }
+
+    /// Holds a backup on these terms, in place of any earlier ones.
+    public void hold(Manifest manifest, HoldTerms terms, SigningKey key)
+            throws IOException, InterruptedException {
         writeHold(
                 manifest,
                 new RetentionHold.Stored(
-                        manifest.id().toString(), reason, splitBrain(manifest, key.verifyingKey())),
+                        manifest.id().toString(),
+                        terms.reason(),
+                        splitBrain(manifest, key.verifyingKey()),
+                        terms.name(),
+                        terms.expiresAt()),
                 key);
     }
 
@@ -72,7 +85,12 @@ public final class RetentionHolds {
             throws IOException, InterruptedException {
         writeHold(
                 manifest,
-                new RetentionHold.Stored(manifest.id().toString(), reason, Optional.of(splitBrain)),
+                new RetentionHold.Stored(
+                        manifest.id().toString(),
+                        reason,
+                        Optional.of(splitBrain),
+                        Optional.empty(),
+                        Optional.empty()),
                 key);
     }
 
@@ -104,9 +122,14 @@ public final class RetentionHolds {
     ///
     /// @param owner the key that signed the backup
     public boolean held(Manifest manifest, VerifyingKey owner) throws IOException {
+        return read(manifest, owner).effective();
+    }
+
+    RetentionHold read(Manifest manifest, VerifyingKey owner) throws IOException {
         var key = holdKey(manifest);
         return store.find(key).isPresent()
-                && RetentionHold.read(store, key, manifest.id(), owner).effective();
+                ? RetentionHold.read(store, key, manifest.id(), owner)
+                : RetentionHold.NONE;
     }
 
     private ObjectKey holdKey(Manifest manifest) {

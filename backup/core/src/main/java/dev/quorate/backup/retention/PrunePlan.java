@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// The objects that a prune removes and retains, with the reasons.
@@ -58,6 +59,15 @@ public record PrunePlan(
 
     public List<Manifest> expired() {
         return backups.removed().stream().map(verdict -> backup(verdict).manifest()).toList();
+    }
+
+    /// Returns the backups that are removed although they have a hold.
+    Set<Manifest> expiredHolds() {
+        return backups.removed().stream()
+                .map(this::backup)
+                .filter(Backup::held)
+                .map(Backup::manifest)
+                .collect(Collectors.toSet());
     }
 
     /// Returns the snapshots that are removed because the archive covers them.

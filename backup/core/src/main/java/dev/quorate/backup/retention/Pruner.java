@@ -261,7 +261,11 @@ public final class Pruner {
 
     private static RetentionCandidate candidate(Backup backup, Catalog catalog) {
         return new RetentionCandidate(
-                backup.id(), backup.lineage(), verificationState(backup, catalog), backup.held());
+                backup.id(),
+                backup.lineage(),
+                verificationState(backup, catalog),
+                backup.held(),
+                backup.hold().expiresAt());
     }
 
     private static VerificationState verificationState(Backup backup, Catalog catalog) {
@@ -353,7 +357,7 @@ public final class Pruner {
         History.Entry entry = beginEntry(plan, expired);
         recordGaps(plan, before); // The point of no return.
         recordPruned(expired, plan, before);
-        List<Manifest> removed = removal.remove(expired);
+        List<Manifest> removed = removal.remove(expired, plan.expiredHolds());
         List<LogCatalog.Entry> segments = removal.remove(log, plan.log().removed());
         long orphanBytes = deleteOrphans(plan, before);
         entry.complete();

@@ -3,11 +3,24 @@ package dev.quorate.backup.retention;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 
+import java.time.Instant;
+import java.util.Optional;
+
 /// A backup as input to the retention policy. Backups from other signers are never candidates.
 ///
-/// @param held true if a hold exempts the backup from retention
+/// @param held true if the backup has a hold
+/// @param heldUntil the end of that hold, if it has one
 public record RetentionCandidate(
-        BackupId id, LineageId lineage, VerificationState state, boolean held) {
+        BackupId id,
+        LineageId lineage,
+        VerificationState state,
+        boolean held,
+        Optional<Instant> heldUntil) {
+    public RetentionCandidate(
+            BackupId id, LineageId lineage, VerificationState state, boolean held) {
+        this(id, lineage, state, held, Optional.empty());
+    }
+
     /// The verification state of a backup.
     public enum VerificationState {
         VERIFIED,
@@ -23,6 +36,10 @@ public record RetentionCandidate(
         IMPORTED
     }
 
+    boolean isHeldAt(Instant time) {
+        return held && heldUntil.map(time::isBefore).orElse(true);
+    }
+
     boolean verified() {
         return state == VerificationState.VERIFIED;
     }
@@ -34,7 +51,7 @@ public record RetentionCandidate(
     /// Returns this candidate as if it had passed verification.
     RetentionCandidate asIfVerified() {
         return state == VerificationState.UNVERIFIED
-                ? new RetentionCandidate(id, lineage, VerificationState.VERIFIED, held)
+                ? new RetentionCandidate(id, lineage, VerificationState.VERIFIED, held, heldUntil)
                 : this;
     }
 }

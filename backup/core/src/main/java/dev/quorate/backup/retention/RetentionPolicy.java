@@ -276,8 +276,11 @@ public record RetentionPolicy(
             RetentionCandidate candidate, Selection chosen, Instant now) {
         LineageFacts lineage = Objects.requireNonNull(chosen.lineages().get(candidate.lineage()));
         Optional<RetentionCandidate> anchor = lineage.anchor();
-        if (candidate.held()) {
-            return retained(candidate, "held");
+        // The window's end stands in for the present, because the clock may have jumped ahead.
+        // The backups since a hold began are no measure, because pruning leaves long gaps there.
+        if (candidate.isHeldAt(chosen.windowStart().plus(window))) {
+            String until = candidate.heldUntil().map(end -> " until " + Text.time(end)).orElse("");
+            return retained(candidate, "held" + until);
         }
         if (candidate.state() == VerificationState.IMPORTED) {
             return chosen.newest().isEmpty()
@@ -331,7 +334,7 @@ public record RetentionPolicy(
     }
 
     private String reasonToRemove(RetentionCandidate candidate) {
-        var old = ", older than " + Text.age(window);
+        var old = ", older than " + Text.age(window) + (candidate.held() ? ", hold expired" : "");
         return switch (candidate.state()) {
             case VERIFIED -> "not among " + kept() + old;
             case SUSPECT, UNACCEPTED -> "suspect" + old;

@@ -16,6 +16,7 @@ import dev.quorate.backup.archiver.MergedSegmentCleaner;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.HoldTerms;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.VerificationEvidence;
@@ -533,6 +534,41 @@ class RepositoryCopyTest {
         source.backups.holds().hold(expired, "too late", source.key);
         assertThat(copy().backups()).isEqualTo(2);
         assertThat(prune(target).backups()).isEmpty();
+    }
+
+    @Test
+    void doesNotCopyAgainABackupWhoseHoldHasExpiredInTheTarget() throws Exception {
+        Manifest held = holdBriefly();
+        var _ = copy();
+        assertThat(copy().objects()).isZero();
+
+        assertThat(prune(target).backups()).containsExactly(held);
+
+        assertThat(copy().objects()).isZero();
+    }
+
+    @Test
+    void copiesAHoldThatHasLostItsEndButNeverShortensOne() throws Exception {
+        Manifest held = holdBriefly();
+        byte[] brief = Files.readAllBytes(source.file(held, "hold.json"));
+        var _ = copy();
+
+        source.backups.holds().hold(held, "", source.key);
+        var _ = copy();
+        StoredCluster.replace(source.file(held, "hold.json"), brief);
+        var _ = copy();
+
+        assertThat(prune(target).backups()).isEmpty();
+        assertThat(backups().trusting(source.key.verifyingKey()).catalog().find("old").manifest())
+                .isEqualTo(held);
+    }
+
+    private Manifest holdBriefly() throws Exception {
+        Manifest held = source.snapshot(NOON.plusSeconds(10));
+        source.snapshot(NOON.plusSeconds(5000));
+        var terms = new HoldTerms(Optional.of("old"), "", Optional.of(NOON.plusSeconds(20)));
+        source.backups.holds().hold(held, terms, source.key);
+        return held;
     }
 
     @Test

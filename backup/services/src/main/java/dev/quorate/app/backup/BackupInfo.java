@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.HoldTerms;
 import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RecordBinding;
@@ -18,6 +19,8 @@ import java.util.Optional;
 
 /// Describes one backup.
 ///
+/// @param held whether the backup has a hold, which may have expired
+/// @param hold absent if the hold is damaged or untrusted
 /// @param source the catalog entry, for details that are not serialized
 public record BackupInfo(
         String id,
@@ -28,6 +31,7 @@ public record BackupInfo(
         @JsonUnwrapped Contents contents,
         Verification verification,
         boolean held,
+        Optional<HoldTerms> hold,
         boolean imported,
         String location,
         @JsonUnwrapped Checks checks,
@@ -99,6 +103,7 @@ public record BackupInfo(
                         backup.verifiedAt(backup.level()),
                         backup.evidence().map(RecordBinding::fields)),
                 backup.held(),
+                backup.trusted() || !scope.verified() ? backup.hold().terms() : Optional.empty(),
                 backup.lineage().imported(),
                 scope.address() + "/" + scope.repository().location(manifest),
                 new Checks(

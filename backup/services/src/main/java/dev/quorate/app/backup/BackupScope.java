@@ -6,6 +6,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.HoldTerms;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.LineageId;
@@ -315,8 +316,12 @@ public sealed class BackupScope implements AutoCloseable {
         return catalog().hasSeveralLineages();
     }
 
-    /// Returns the backup with this ID or ID prefix; see [Catalog#find].
+    /// Returns the backup with this ID, ID prefix or name; see [Catalog#find].
     public Backup find(String id) throws IOException {
+        if (HoldTerms.isName(id)) {
+            // A key that only the store names could give the name to any backup.
+            var _ = requireTrust();
+        }
         return signer.isPresent() ? catalogOfSigner().find(id) : catalog().find(id);
     }
 

@@ -39,6 +39,8 @@ import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.state.LockManager.Role;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -101,7 +103,14 @@ public final class BackupService {
     /// @param lockTimeout how long to wait for another backup operation
     public Created create(Caller caller, Duration lockTimeout, ProgressListener progress)
             throws IOException, InterruptedException {
-        return take(caller, lockTimeout, progress, UnaryOperator.identity());
+        return take(caller, lockTimeout, progress, UnaryOperator.identity(), null);
+    }
+
+    /// Takes a backup and holds it.
+    public Created create(
+            Caller caller, Duration lockTimeout, ProgressListener progress, HoldRequest hold)
+            throws IOException, InterruptedException {
+        return take(caller, lockTimeout, progress, UnaryOperator.identity(), hold);
     }
 
     /// @param installed the file to store as the first backup of a restored cluster
@@ -111,14 +120,15 @@ public final class BackupService {
             ProgressListener progress,
             SnapshotBackup.Installed installed)
             throws IOException, InterruptedException {
-        return take(caller, lockTimeout, progress, backup -> backup.preferring(installed));
+        return take(caller, lockTimeout, progress, backup -> backup.preferring(installed), null);
     }
 
     private Created take(
             Caller caller,
             Duration lockTimeout,
             ProgressListener progress,
-            UnaryOperator<SnapshotBackup> options)
+            UnaryOperator<SnapshotBackup> options,
+            @Nullable HoldRequest hold)
             throws IOException, InterruptedException {
         var cluster = scope.cluster().orElseThrow();
         Clusters.requireNotDestroyed(cluster);
@@ -130,6 +140,9 @@ public final class BackupService {
                                 caller.user(),
                                 lockTimeout);
                 var transfer = progress.transfer()) {
+            if (hold != null) {
+                hold.requireUnusedName(scope);
+            }
             var configured = scope.address().equals(cluster.backupStore());
             var warnings =
                     new ArrayList<>(
@@ -146,6 +159,9 @@ public final class BackupService {
                             scope.requireTrust(),
                             captured.verification(),
                             false);
+            if (hold != null) {
+                backup = backup.with(hold.place(scope, captured.manifest()));
+            }
             var caveats = new ArrayList<>(scope.store().capabilities().warnings());
             HistoryLedger.current(cluster.state())
                     .flatMap(CurrentLineage::unverified)
@@ -217,7 +233,7 @@ public final class BackupService {
         }
     }
 
-    /// Returns the backup with this ID or ID prefix.
+    /// Returns the backup with this ID, ID prefix or name.
     public BackupInfo find(String id) throws IOException {
         return BackupInfo.of(scope.find(id), scope);
     }

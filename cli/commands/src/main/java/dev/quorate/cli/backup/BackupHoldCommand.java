@@ -15,7 +15,8 @@ import java.io.IOException;
         name = "hold",
         description = {
             "Protect a backup from pruning until it is released",
-            "The hold covers only the snapshot, not the changes that were archived after it."
+            "The hold covers only the snapshot, not the changes that were archived after it. A"
+                    + " named backup keeps its name, and its hold no longer expires."
         },
         footer = {
             "  quorate backup hold 20260102T0304 -c prod",

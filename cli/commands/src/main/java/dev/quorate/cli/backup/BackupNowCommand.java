@@ -4,17 +4,24 @@ import dev.quorate.OperatorException;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.BackupService;
+import dev.quorate.app.backup.HoldRequest;
 import dev.quorate.app.cluster.IncompleteLifecycle;
+import dev.quorate.cli.option.DurationOption;
 import dev.quorate.cli.option.NoEncryptionOption;
 import dev.quorate.cli.option.QuietOption;
 import dev.quorate.cli.option.WaitOptions;
 import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 
+import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
 
 /// Takes a backup.
 @Command(
@@ -25,8 +32,32 @@ import java.io.IOException;
                 + " reads it back and signs it. The backup exists only once its manifest is in the"
                 + " store."
         },
-        footer = {"  quorate backup now", "  quorate backup now -c prod --store /mnt/offsite"})
+        footer = {
+            "  quorate backup now",
+            "  quorate backup now -c prod --name pre-upgrade --hold 30d",
+            "  quorate backup now -c prod --store /mnt/offsite"
+        })
 public final class BackupNowCommand extends RepositoryChangeCommand {
+    @Option(
+            names = "--name",
+            paramLabel = "NAME",
+            description =
+                    "Name the backup, and hold it. The name works wherever a backup ID does, as in"
+                            + " restore --to-backup and revert --from-backup.")
+    private @Nullable String name;
+
+    @Option(
+            names = "--hold",
+            paramLabel = "DURATION",
+            converter = DurationOption.class,
+            description =
+                    "Protect the backup from pruning for this long, such as 30d. With --name alone,"
+                            + " the hold lasts until it is released.")
+    private @Nullable Duration duration;
+
+    @Option(names = "--reason", paramLabel = "TEXT", description = "Reason to store with the hold.")
+    private String reason = "";
+
     @Mixin private WaitOptions waiting;
 
     @Mixin private NoEncryptionOption noEncryption;
@@ -40,6 +71,7 @@ public final class BackupNowCommand extends RepositoryChangeCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        Optional<HoldRequest> hold = hold();
         var terminal = terminal();
         try (var _ =
                         terminal.interruptible(
@@ -49,7 +81,10 @@ public final class BackupNowCommand extends RepositoryChangeCommand {
             IncompleteLifecycle.requireRestored(scope.owner());
             noEncryption.applyTo(scope);
             var service = services().backups(scope);
-            var created = service.create(caller(), waiting.lockTimeout(), terminal);
+            var created =
+                    hold.isPresent()
+                            ? service.create(caller(), waiting.lockTimeout(), terminal, hold.get())
+                            : service.create(caller(), waiting.lockTimeout(), terminal);
             var backup = created.backup();
             created.warnings().forEach(terminal::warning);
             created.caveats().forEach(terminal::warning);
@@ -70,6 +105,15 @@ public final class BackupNowCommand extends RepositoryChangeCommand {
                     .forEach(problem -> terminal.warning(Text.printable(problem.text())));
             return suspect || !created.warnings().isEmpty() ? ExitCode.WARNINGS : ExitCode.DONE;
         }
+    }
+
+    private Optional<HoldRequest> hold() {
+        if (name == null && duration == null) {
+            givenOptions().refuse("requires --name or --hold", "--reason");
+            return Optional.empty();
+        }
+        return Optional.of(
+                new HoldRequest(Optional.ofNullable(name), reason, Optional.ofNullable(duration)));
     }
 
     private void suggestOlderBackup(BackupService service, String cluster) {

@@ -1,5 +1,6 @@
 package dev.quorate.cli.backup;
 
+import dev.quorate.backup.catalog.HoldTerms;
 import dev.quorate.cli.option.ConfirmOptions;
 import dev.quorate.cli.output.ExitCode;
 
@@ -34,6 +35,13 @@ public final class BackupReleaseCommand extends RepositoryChangeCommand {
                                 "Backup %s (revision %d) may have writes that exist nowhere else. Once it is released, retention can delete it."
                                         .formatted(backup.id(), backup.origin().revision()));
             }
+            backup.hold()
+                    .flatMap(HoldTerms::name)
+                    .ifPresent(name ->
+                            terminal()
+                                    .note(
+                                            "The release also removes its name, '%s'."
+                                                    .formatted(name)));
             if (confirm.dryRun) {
                 terminal()
                         .print(backup, output.format, _ -> terminal().data("Nothing was changed."));

@@ -3,6 +3,7 @@ package dev.quorate.cli.backup;
 import dev.quorate.Text;
 import dev.quorate.app.backup.BackupInfo;
 import dev.quorate.backup.capture.BackupTimes;
+import dev.quorate.backup.catalog.HoldTerms;
 import dev.quorate.backup.catalog.VerificationEvidence;
 import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.cli.output.Table;
@@ -38,6 +39,10 @@ public final class BackupView {
         if (wide) {
             headings.addAll(List.of("VERIFIED AT", "COMPACTED", "MEMBER", "LINEAGE"));
         }
+        boolean withHolds = backups.stream().anyMatch(backup -> backup.hold().isPresent());
+        if (withHolds) {
+            headings.addAll(List.of("NAME", "HELD UNTIL", "REASON"));
+        }
         var table = new Table(headings.toArray(String[]::new));
         for (var backup : backups) {
             var cells =
@@ -53,7 +58,7 @@ public final class BackupView {
                                     backup.origin().etcdVersion(),
                                     backup.verification().level(),
                                     backup.signature().signer(),
-                                    note(backup)));
+                                    note(backup, now)));
             if (wide) {
                 var compacted =
                         backup.origin().compactRevision() < 0
@@ -66,17 +71,45 @@ public final class BackupView {
                                 backup.origin().sourceMember(),
                                 backup.lineage().text()));
             }
+            if (withHolds) {
+                cells.addAll(backup.hold().map(BackupView::holdCells).orElse(List.of("", "", "")));
+            }
             table.row(cells.toArray(String[]::new));
         }
         return table;
     }
 
-    private static String note(BackupInfo backup) {
+    private static List<String> holdCells(HoldTerms hold) {
+        return List.of(
+                Text.printable(hold.name().orElse("")), end(hold), Text.printable(hold.reason()));
+    }
+
+    private static String end(HoldTerms hold) {
+        return hold.expiresAt().map(Text::time).orElse("released");
+    }
+
+    private static List<String> holdLines(BackupInfo backup) {
+        if (backup.hold().isEmpty()) {
+            return backup.held() ? List.of(field("Held", "until released")) : List.of();
+        }
+        HoldTerms hold = backup.hold().get();
+        var lines = new ArrayList<String>();
+        hold.name().ifPresent(name -> lines.add(field("Name", name)));
+        lines.add(field("Held", "until " + end(hold)));
+        if (!hold.reason().isEmpty()) {
+            lines.add(field("Reason", hold.reason()));
+        }
+        return lines;
+    }
+
+    private static String note(BackupInfo backup, Instant now) {
         var notes = new ArrayList<String>();
         if (backup.imported()) {
             notes.add("imported");
         }
-        if (backup.held()) {
+        if (backup.hold().flatMap(HoldTerms::expiresAt).filter(now::isAfter).isPresent()) {
+            notes.add("hold expired");
+        } else if (backup.held()) {
             notes.add("held");
         }
         if (backup.source().suspect()) {
@@ -110,6 +143,11 @@ public final class BackupView {
                                 backup.encryption().isPresent() ? " and encrypted" : "",
                                 verified));
         lines.add("  " + backup.location());
+        if (backup.hold().isPresent()) {
+            HoldTerms hold = backup.hold().get();
+            String held = hold.name().map("Named %s, and held"::formatted).orElse("Held");
+            lines.add("  %s until %s".formatted(held, end(hold)));
+        }
         if (backup.contents().rawBytes() >= TIMED_BYTES_MIN) {
             lines.add("Total time: " + times.text());
         }
@@ -121,6 +159,7 @@ public final class BackupView {
         var manifest = backup.source().manifest();
         var lines = new ArrayList<String>();
         lines.add(field("Backup", backup.id()));
+        lines.addAll(holdLines(backup));
         lines.add(
                 field(
                         "Cluster",

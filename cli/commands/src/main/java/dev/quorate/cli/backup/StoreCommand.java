@@ -17,7 +17,7 @@ import java.io.IOException;
 
 /// The base class of commands that work on the backups of one cluster in a store.
 abstract class StoreCommand extends BaseCommand {
-    static final String ID_HELP = "Backup ID, a unique prefix of it, or latest.";
+    static final String ID_HELP = "Backup ID, a unique prefix of it, a name, or latest.";
 
     @Mixin ClusterOption option;
     @Mixin StoreOptions store;

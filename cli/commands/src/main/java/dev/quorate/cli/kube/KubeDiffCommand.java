@@ -97,7 +97,7 @@ public final class KubeDiffCommand extends ObjectCommand {
         @Option(
                 names = "--from-backup",
                 paramLabel = "ID",
-                description = "Start at the backup with this ID or ID prefix.")
+                description = "Start at the backup with this ID, ID prefix or name.")
         private String backup = "";
 
         @Option(

@@ -54,7 +54,7 @@ public class TargetOptions {
     @Option(
             names = "--to-backup",
             paramLabel = "ID",
-            description = "The backup with this ID or ID prefix, or latest.")
+            description = "The backup with this ID, ID prefix or name, or latest.")
     private @Nullable String backup;
 
     public boolean beforeDelete() {

@@ -3,6 +3,7 @@ package dev.quorate.cli.option;
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
+import dev.quorate.backup.catalog.HoldTerms;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.revert.RevertWindow;
 
@@ -23,6 +24,14 @@ public final class WindowOptions {
             description =
                     "Start of the window, with a time zone: '2026-01-02 03:04 UTC' or now-15m.")
     private @Nullable String since;
+
+    @Option(
+            names = "--from-backup",
+            paramLabel = "ID",
+            description =
+                    "Start the window after the backup with this ID, ID prefix or name, instead of"
+                            + " --since.")
+    private @Nullable String backup;
 
     @Option(names = "--until", paramLabel = "TIME", description = "End of the window, or now.")
     private @Nullable String until;
@@ -46,37 +55,67 @@ public final class WindowOptions {
     /// @param command the running command without a window
     public RevertWindow window(Instant now, Remedy command, CommandLine commandLine) {
         refuseTarget(now, command, commandLine);
-        boolean timed = since != null || until != null;
-        if (timed == (revisions != null)) {
+        boolean timed = since != null || backup != null || until != null;
+        if (timed == (revisions != null) || (since != null && backup != null)) {
             throw new ParameterException(
                     commandLine,
-                    "name one window: --since TIME --until TIME, or --revisions FIRST-LAST");
+                    "name one window: --since TIME --until TIME, or --revisions FIRST-LAST, or"
+                            + " --from-backup ID --until TIME");
         }
         if (revisions != null) {
             return revisions;
         }
 
+        if (backup != null) {
+            Instant end = end("--from-backup", backup, now, command, commandLine);
+            return new RevertWindow.AfterBackup(backup, end, end.equals(now));
+        }
         if (since == null) {
-            throw new ParameterException(commandLine, "--until requires --since");
+            throw new ParameterException(commandLine, "--until requires --since or --from-backup");
         }
-        if (until == null) {
-            throw ErrorCode.USAGE.error(
-                    "--since requires --until", Remedy.repeat().with("--until", "now"));
-        }
-        Instant start = TargetOptions.time("--since", since, now, commandLine);
-        Instant end = TargetOptions.time("--until", until, now, commandLine);
+        Instant start = start(since, now, commandLine);
+        Instant end = end("--since", since, now, command, commandLine);
         if (end.isBefore(start)) {
             throw new ParameterException(
                     commandLine,
                     "--until %s is before --since %s".formatted(Text.time(end), Text.time(start)));
         }
+        return new RevertWindow.Times(start, end, end.equals(now));
+    }
+
+    private static Instant start(String text, Instant now, CommandLine commandLine) {
+        try {
+            return TargetOptions.time("--since", text, now, commandLine);
+        } catch (ParameterException notTime) {
+            if (!HoldTerms.isName(text)) {
+                throw notTime;
+            }
+            throw new ParameterException(
+                    commandLine,
+                    notTime.getMessage() + "; for the name of a backup, use --from-backup",
+                    notTime);
+        }
+    }
+
+    /// @param startOption with `start`, the beginning of the window as the operator has typed it
+    private Instant end(
+            String startOption,
+            String start,
+            Instant now,
+            Remedy command,
+            CommandLine commandLine) {
+        if (until == null) {
+            throw ErrorCode.USAGE.error(
+                    startOption + " requires --until", Remedy.repeat().with("--until", "now"));
+        }
+        Instant end = TargetOptions.time("--until", until, now, commandLine);
         if (end.isAfter(now)) {
             throw ErrorCode.USAGE.error(
                     "--until %s is in the future; the time is %s"
                             .formatted(Text.time(end), Text.time(now)),
-                    command.with("--since", since, "--until", "now"));
+                    command.with(startOption, start, "--until", "now"));
         }
-        return new RevertWindow.Times(start, end, end.equals(now));
+        return end;
     }
 
     /// Returns the revision of `--to-revision`, whose error needs the cluster's revision.

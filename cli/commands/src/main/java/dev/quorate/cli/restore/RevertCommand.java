@@ -51,6 +51,7 @@ import java.util.stream.Stream;
         },
         footer = {
             "  quorate revert -c prod --prefix /app/ --since now-15m --until now",
+            "  quorate revert -c prod --prefix /app/ --from-backup pre-upgrade --until now",
             "  quorate revert -c prod --deleted /app/ --revisions 5120-5121"
         })
 public final class RevertCommand extends BaseCommand {
@@ -139,6 +140,7 @@ public final class RevertCommand extends BaseCommand {
                 .refuse(
                         "cannot be used with --operation",
                         "--since",
+                        "--from-backup",
                         "--until",
                         "--revisions",
                         "--to-time");

@@ -23,6 +23,8 @@ public sealed interface RevertWindow {
                             "--revisions",
                             lineage.map(named -> named + "@").orElse("")
                                     + (first == last ? first : first + "-" + last));
+            case AfterBackup(String backup, Instant until, _) ->
+                    List.of("--from-backup", backup, "--until", Text.exactTime(until));
             case Operation(String id) -> List.of("--operation", id);
         };
     }
@@ -36,6 +38,12 @@ public sealed interface RevertWindow {
             this(since, until, false);
         }
     }
+
+    /// The changes that a backup lacks, up to a time.
+    ///
+    /// @param backup an ID, an ID prefix or a name
+    /// @param untilNow as in [Times]
+    record AfterBackup(String backup, Instant until, boolean untilNow) implements RevertWindow {}
 
     /// @param lineage empty for the history of the running cluster
     record Revisions(Optional<LineageId> lineage, long first, long last) implements RevertWindow {}

@@ -605,7 +605,7 @@ public final class InPlaceRun {
         }
         Backup base = chain.get().base();
         BackupId id = base.id();
-        if (!base.held()) {
+        if (!base.hold().permanent()) {
             backups.hold(id.toString(), HOLD_REASON);
         }
         progress.note(

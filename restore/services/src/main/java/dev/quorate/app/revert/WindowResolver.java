@@ -2,10 +2,14 @@ package dev.quorate.app.revert;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
+import dev.quorate.Text;
 import dev.quorate.TransferListener;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.app.restore.TargetResolver;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.history.RecordedState;
@@ -32,6 +36,10 @@ import java.util.Optional;
 /// backups.
 final class WindowResolver {
     private final TargetResolver targets;
+
+    /// The backups of all branches.
+    private final Catalog all;
+
     private final KeyHistory keys;
     private final RunningHistory running;
     private final RevertAdvice advice;
@@ -44,6 +52,7 @@ final class WindowResolver {
             TransferListener transfer)
             throws IOException, InterruptedException {
         this.targets = TargetResolver.forKeys(history, new RestoreTarget.Newest(), progress);
+        this.all = history.all().backups();
         RestorableCatalog catalog = targets.catalog();
         List<LineageId> lineages = catalog.lineages();
         this.advice = new RevertAdvice(commands, named, lineages.size() > 1);
@@ -76,6 +85,7 @@ final class WindowResolver {
             case RevertWindow.Times times ->
                     !times.untilNow()
                             && targets.points().revisionsAt(times.until()).highest().isPresent();
+            case RevertWindow.AfterBackup after -> reaches(timesOf(after, start(after)));
             case RevertWindow.Revisions revisions -> revisions.last() <= running.current().last();
             case RevertWindow.Operation _ -> throw unresolved();
         };
@@ -85,7 +95,23 @@ final class WindowResolver {
     /// @param liveAt when it was read
     WindowBounds resolve(RevertWindow window, long live, Instant liveAt) throws IOException {
         return switch (window) {
-            case RevertWindow.Times times -> resolveTimes(times, live, liveAt);
+            case RevertWindow.Times times -> {
+                // A change at exactly either end is inside.
+                RevisionsAt start = targets.points().revisionsAt(times.since().minusNanos(1));
+                yield resolveTimes(times, start, live, liveAt);
+            }
+            case RevertWindow.AfterBackup after -> {
+                // Only the revision is exact: a snapshot may have changes from after its time.
+                Backup backup = start(after);
+                var point =
+                        Optional.of(
+                                new NearestPoint(
+                                        backup.lineage(),
+                                        backup.id().revision(),
+                                        Optional.empty()));
+                yield resolveTimes(
+                        timesOf(after, backup), new RevisionsAt(point, point), live, liveAt);
+            }
             case RevertWindow.Revisions revisions -> resolveRevisions(revisions, live);
             case RevertWindow.Operation _ -> throw unresolved();
         };
@@ -96,10 +122,40 @@ final class WindowResolver {
                 "only the cluster's history has the revisions of an operation");
     }
 
-    private WindowBounds resolveTimes(RevertWindow.Times times, long live, Instant liveAt)
+    private Backup start(RevertWindow.AfterBackup window) {
+        Backup backup = all.find(window.backup());
+        if (!backup.canBeBase()) {
+            throw ErrorCode.UNSAFE.error(
+                    "cannot revert from backup %s: it is damaged, imported or untrusted, or other data contradicts it"
+                            .formatted(backup.id()),
+                    Subcommand.BACKUP_SHOW.on(advice.cluster()).with(backup.id()));
+        }
+        // The sides of a fork can have the same lineage and revisions.
+        if (targets.catalog().backups().backups().stream()
+                .map(Backup::manifest)
+                .noneMatch(backup.manifest()::equals)) {
+            throw ErrorCode.WINDOW_NOT_IN_HISTORY.error(
+                    "cannot revert from backup %s: it belongs to another branch of the history"
+                            .formatted(backup.id()),
+                    Subcommand.BACKUP_STATUS.on(advice.cluster()).comment("lists the branches"));
+        }
+        return backup;
+    }
+
+    private RevertWindow.Times timesOf(RevertWindow.AfterBackup window, Backup start) {
+        Instant takenAt = start.id().takenAt();
+        if (!window.untilNow() && window.until().isBefore(takenAt)) {
+            throw ErrorCode.USAGE.error(
+                    "--until %s is before backup %s"
+                            .formatted(Text.time(window.until()), start.id()),
+                    advice.commands().revert().with("--from-backup", start.id(), "--until", "now"));
+        }
+        return new RevertWindow.Times(takenAt, window.until(), window.untilNow());
+    }
+
+    private WindowBounds resolveTimes(
+            RevertWindow.Times times, RevisionsAt start, long live, Instant liveAt)
             throws IOException {
-        // A change at exactly either end is inside.
-        RevisionsAt start = targets.points().revisionsAt(times.since().minusNanos(1));
         // Output shows the time of a change to the millisecond, and the archive has finer ones.
         Instant until = times.until().truncatedTo(ChronoUnit.MILLIS).plusNanos(999_999);
 

@@ -1,0 +1,109 @@
+package dev.quorate.tests.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.tests.support.CommandRun;
+import dev.quorate.tests.support.InProcessCli;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import tools.jackson.databind.JsonNode;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+
+/// Checks on the model that the name of a backup works wherever its ID does.
+@Tag("simulation")
+class NamedBackupScenariosTest {
+    private static JsonNode backUp(Story story, String options) throws Exception {
+        return story.run("backup now --wait -o json " + options).expect(0).json();
+    }
+
+    private static CommandRun elsewhere(Story story, String command) {
+        return new InProcessCli(
+                        story.deployment.root.resolve("elsewhere"), story.deployment.site::now)
+                .run(command.split(" "));
+    }
+
+    @Test
+    void listAndShowHaveTheNameReasonAndEnd() throws IOException {
+        Story.play(story -> {
+            JsonNode backup = backUp(story, "--name pre-upgrade --hold 30d --reason CHG-7");
+            Instant end =
+                    Instant.parse(backup.path("takenAt").asString()).plus(Duration.ofDays(30));
+            String day = end.toString().substring(0, 10);
+
+            assertThat(backup.path("hold").path("expiresAt").asString()).isEqualTo(end.toString());
+            assertThat(story.run("backup list").expect(0).out())
+                    .containsSubsequence(
+                            "NAME", "HELD UNTIL", "REASON", "held", "pre-upgrade", day, "CHG-7");
+            assertThat(story.run("backup show pre-upgrade --manifest").expect(0).out())
+                    .contains(
+                            backup.path("id").asString(),
+                            "Name       pre-upgrade",
+                            "Held       until " + day,
+                            "Reason     CHG-7");
+
+            story.run("backup hold pre-upgrade").expect(0);
+            assertThat(story.run("backup show pre-upgrade --manifest").expect(0).out())
+                    .contains("Held       until released");
+        });
+    }
+
+    @Test
+    void refusesInvalidAndUsedNamesBeforeTheSnapshot() throws IOException {
+        Story.play(story -> {
+            backUp(story, "--name one");
+            int count = story.run("backup list -o json").json().path("items").size();
+
+            story.run("backup now --name latest").expectRefusal(2, "cannot be the name");
+            story.run("backup now --name 2026").expectRefusal(2, "begin with a letter");
+            story.run("backup now --hold 0d").expectRefusal(2, "greater than 0");
+            story.run("backup now --reason why").expectRefusal(2, "requires --name or --hold");
+            CommandRun used = story.run("backup now --wait --name one");
+
+            assertThat(used.exitCode()).isNotZero();
+            assertThat(used.err()).contains("already has the name 'one'", "backup release");
+            assertThat(story.run("backup list -o json").json().path("items")).hasSize(count);
+            story.run("backup release one --yes").expect(0);
+            backUp(story, "--name one");
+        });
+    }
+
+    @Test
+    void nameWorksOnANewMachineAndInACopyAfterAKeyRotation() throws IOException {
+        Story.play(story -> {
+            Path kit = story.deployment.root.resolve("safe.kit");
+            story.run("cluster apply --recovery-kit " + kit).expect(0);
+            String id = backUp(story, "--name pre-upgrade").path("id").asString();
+            story.run("certs rotate-signing-key --wait --recovery-kit " + kit).expect(0);
+            Path copy = Files.createDirectory(story.deployment.root.resolve("copy"));
+            story.run("backup copy --to file://" + copy).expect(0);
+            String plan = "restore plan --to-backup pre-upgrade --recovery-kit " + kit;
+            String inCopy = " -c prod --store file://" + copy;
+
+            assertThat(elsewhere(story, plan).expect(0).out()).contains(id);
+            assertThat(elsewhere(story, plan + inCopy).expect(0).out()).contains(id);
+            elsewhere(story, "backup show pre-upgrade" + inCopy).expectRefusal(12, "--trust");
+        });
+    }
+
+    @Test
+    void nameWorksInAnEmptyStoreAndSurvivesARestoreInPlace() throws IOException {
+        Story.play(story -> {
+            Path other = Files.createDirectory(story.deployment.root.resolve("other"));
+            backUp(story, "--name pre-upgrade --store file://" + other);
+            String id = backUp(story, "--name pre-upgrade --hold 30d").path("id").asString();
+            story.deployment.pass(3);
+
+            story.run("restore run --in-place --to-backup pre-upgrade").expect(0);
+
+            assertThat(story.run("backup show pre-upgrade --manifest").expect(0).out())
+                    .contains(id);
+        });
+    }
+}
