@@ -1,6 +1,7 @@
+@import dev.quorate.MarkdownText
 @param OwnerProcedure owner
 @for(var member : owner.started())
-On the node of member ${Runbook.literal(member.name())}. Change `DATA` if its `--data-dir` differs:
+On the node of member ${MarkdownText.literal(member.name())}. Change `DATA` if its `--data-dir` differs:
 
 ```sh
 ${owner.setData(member.name())}

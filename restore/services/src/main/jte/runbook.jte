@@ -1,3 +1,4 @@
+@import dev.quorate.MarkdownText
 @import dev.quorate.manager.spec.AdoptedSpec
 @import dev.quorate.manager.spec.ManagedSpec
 @import dev.quorate.Text
@@ -29,7 +30,7 @@ Generated ${Text.time(facts.at())} by Quorate ${facts.toolVersion()}. Regenerate
 | Backup store | `${book.store()}`, folder `${name}` |
 | Signing key | `${facts.fingerprint()}` |
 @if(facts.backups().problem().isPresent())
-| Latest backup | unknown: ${Runbook.cell(facts.backups().problem().get().text())} |
+| Latest backup | unknown: ${MarkdownText.cell(facts.backups().problem().get().text())} |
 @elseif(facts.backups().newest().isPresent())
 !{var newest = facts.backups().newest().get();}
 | Latest backup | `${newest.id().toString()}`, revision ${newest.manifest().revision()}, verified: ${newest.level().text()}, ${Text.age(Duration.between(newest.manifest().takenAt(), facts.at()))} old at generation time |
@@ -68,7 +69,7 @@ Generated ${Text.time(facts.at())} by Quorate ${facts.toolVersion()}. Regenerate
 | Member | ID | Peer URLs | Version |
 |---|---|---|---|
 @for(var member : facts.known().members())
-| ${Runbook.cell(member.name())} | ${member.id()} | ${Runbook.cell(String.join(", ", member.peerUrls()))} | ${Runbook.cell(member.version().orElse("unknown"))} |
+| ${MarkdownText.cell(member.name())} | ${member.id()} | ${MarkdownText.cell(String.join(", ", member.peerUrls()))} | ${MarkdownText.cell(member.version().orElse("unknown"))} |
 @endfor
 @endif
 

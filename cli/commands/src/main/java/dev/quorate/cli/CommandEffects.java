@@ -13,6 +13,7 @@ final class CommandEffects {
             Set.of(
                     "backup list",
                     "backup log",
+                    "backup report",
                     "backup schedule list",
                     "backup show",
                     "backup status",

@@ -26,6 +26,7 @@ import dev.quorate.cli.backup.BackupLogCommand;
 import dev.quorate.cli.backup.BackupNowCommand;
 import dev.quorate.cli.backup.BackupPruneCommand;
 import dev.quorate.cli.backup.BackupReleaseCommand;
+import dev.quorate.cli.backup.BackupReportCommand;
 import dev.quorate.cli.backup.BackupShowCommand;
 import dev.quorate.cli.backup.BackupStatusCommand;
 import dev.quorate.cli.backup.BackupVerifyCommand;
@@ -326,6 +327,7 @@ final class Commands {
                 new Verb("accept-loss", BackupAcceptLossCommand::new),
                 new Verb("status", BackupStatusCommand::new),
                 new Verb("log", BackupLogCommand::new),
+                new Verb("report", BackupReportCommand::new),
                 new Noun(
                         "schedule",
                         ScheduleCommand::new,

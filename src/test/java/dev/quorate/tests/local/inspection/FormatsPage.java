@@ -35,6 +35,8 @@ final class FormatsPage {
                     "claim.json",
                     Pattern.compile("pruned/.*"),
                     "pruned/LINEAGE.json",
+                    Pattern.compile("prunes/.*"),
+                    "Prune summaries",
                     Pattern.compile("lineages/.*"),
                     "lineages/LINEAGE.json",
                     Pattern.compile("snapshots/.*/manifest\\.json"),
@@ -90,6 +92,7 @@ final class FormatsPage {
                 .replaceAll("FIRST-LAST", "\\\\d{20}-\\\\d{20}")
                 .replaceAll("REVISION-TIME", "\\\\d{20}-" + TIME)
                 .replaceAll("LEVEL-TIME", "[a-z]+-" + TIME)
+                .replaceAll("TIME-HASH", TIME + "-[0-9a-f]{8}")
                 .replaceAll("TIME", TIME)
                 .replaceAll("LINEAGE", "[0-9a-f]{16}-[^/]+");
     }

@@ -10,6 +10,7 @@ import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.Sha256;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
@@ -43,6 +44,7 @@ public record RepositoryLayout(String cluster) {
                             "successions/" + DIGEST + "\\.json",
                             "endorsements/" + DIGEST + "-\\d+\\.json",
                             "(lineages|pruned)/" + LINEAGE + "\\.json",
+                            "prunes/" + TIME + "-[0-9a-f]{8}\\.json",
                             "lineages/choice-\\d{6,}\\.json",
                             "snapshots/" + BACKUP + "/(manifest|hold)\\.json",
                             "snapshots/" + BACKUP + "/data\\.zst(\\.age)?",
@@ -158,6 +160,18 @@ public record RepositoryLayout(String cluster) {
     /// Returns the key of the record of the backups that retention has deleted from a lineage.
     public ObjectKey pruned(LineageId lineage) {
         return key("pruned/%s.json".formatted(lineage));
+    }
+
+    public String summaries() {
+        return cluster + "/prunes/";
+    }
+
+    /// The hash separates the prunes of two stores at the same time.
+    public ObjectKey summary(PruneSummary summary) {
+        byte[] content =
+                (summary.store() + "\n" + summary.backups()).getBytes(StandardCharsets.UTF_8);
+        String hash = Sha256.ofBytes(content).toString().substring(0, 8);
+        return key("prunes/%s-%s.json".formatted(BackupId.stamp(summary.at()), hash));
     }
 
     public String snapshots() {

@@ -13,6 +13,7 @@ import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.PruneSummary;
 import dev.quorate.backup.catalog.PrunedBackups;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.RepositoryLayout.BackupObject;
@@ -149,6 +150,7 @@ public record RepositoryCopy(
         pass.one(layout.escrowSequence(), _ -> escrow(pass));
         pass.each(layout.controlPlaneFiles(), object -> controlPlaneFiles(pass, object.key()));
         pass.each(layout.lineages(), object -> lineage(pass, object.key()));
+        pass.each(layout.summaries(), object -> summary(pass, object.key()));
         var pruned = new HashMap<LineageId, PrunedBackups>();
         pass.each(layout.snapshots(), object -> snapshot(pass, object.key(), pruned, context));
         var archive = new ArchiveCopy(pass, context);
@@ -339,6 +341,15 @@ public record RepositoryCopy(
         if (!pass.has(key)) {
             var document = pass.read(key);
             CopyPass.requireName(document.as(ControlPlaneFiles.Version.class).key().equals(key));
+            pass.write(key, document);
+        }
+    }
+
+    private static void summary(CopyPass pass, ObjectKey key)
+            throws IOException, InterruptedException {
+        if (!pass.has(key)) {
+            var document = pass.read(key);
+            CopyPass.requireName(pass.layout.summary(document.as(PruneSummary.class)).equals(key));
             pass.write(key, document);
         }
     }

@@ -11,6 +11,7 @@ import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.PruneSummaries;
 import dev.quorate.backup.catalog.PrunedBackups;
 import dev.quorate.backup.catalog.RecordIndex;
 import dev.quorate.backup.catalog.RepositoryLayout;
@@ -184,6 +185,11 @@ public final class BackupRepository {
     /// Returns the holds, which exempt backups from retention.
     public RetentionHolds holds() {
         return new RetentionHolds(this, store, layout);
+    }
+
+    /// Returns the records that outlive pruned backups.
+    public PruneSummaries summaries() {
+        return new PruneSummaries(store, layout);
     }
 
     /// Returns the comparison and the upload of a cluster's settings.

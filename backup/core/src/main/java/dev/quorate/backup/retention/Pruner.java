@@ -12,6 +12,7 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.PruneSummaries;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.format.VerificationLevel;
@@ -33,7 +34,11 @@ import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -68,8 +73,9 @@ import java.util.stream.Collectors;
 /// 4. Require that the newest retained verified backup of each lineage is still in the store.
 /// 5. Read back the objects that replace each thinned snapshot, and replay them if they can be
 ///    decrypted. If that fails, the snapshot stays.
-/// 6. Add the prune to the [History]. Record the revisions to be removed as a gap, and the backups
-///    as pruned. **This is the point of no return:** their absence is no longer reported as a loss.
+/// 6. Add the prune to the [History] and the [PruneSummaries]. Record the revisions to be removed
+///    as a gap, and the backups as pruned. **This is the point of no return:** their absence is no
+///    longer reported as a loss.
 /// 7. Delete the backups and then the segments, oldest first, and last the incomplete uploads.
 ///
 /// The check of step 4 is repeated while backups and segments are deleted, because listings can be
@@ -79,6 +85,8 @@ import java.util.stream.Collectors;
 /// [#executeConfirmed] removes no more than an operator has confirmed. [#run] needs no operator,
 /// and therefore performs only the oldest part of a large plan.
 public final class Pruner {
+    private static final Logger LOG = LoggerFactory.getLogger(Pruner.class);
+
     /// Longer than any upload that is still making progress.
     private static final Duration ORPHAN_AGE_MIN = Duration.ofHours(24);
 
@@ -89,6 +97,7 @@ public final class Pruner {
     private final InstantSource clock;
     private Optional<StoredClusterState> state = Optional.empty();
     private Optional<Path> scratch = Optional.empty();
+    private String address = "";
     private History history = _ -> () -> {};
 
     public Pruner(
@@ -125,8 +134,10 @@ public final class Pruner {
         }
     }
 
-    public Pruner reportingTo(History history) {
+    /// @param address names the store in the summary of the prune
+    public Pruner reportingTo(History history, String address) {
         this.history = history;
+        this.address = address;
         return this;
     }
 
@@ -355,6 +366,7 @@ public final class Pruner {
                 plan.expired().stream().filter(backup -> !corrupt.containsKey(backup)).toList();
 
         History.Entry entry = beginEntry(plan, expired);
+        recordSummary(expired, plan, before);
         recordGaps(plan, before); // The point of no return.
         recordPruned(expired, plan, before);
         List<Manifest> removed = removal.remove(expired, plan.expiredHolds());
@@ -379,6 +391,29 @@ public final class Pruner {
             objects.add(Text.count(plan.orphans().size(), "incomplete upload"));
         }
         return history.begin("%s (%s)".formatted(String.join(", ", objects), policy.text()));
+    }
+
+    /// A failure does not stop the prune, which may be what frees a full store. Reports then show
+    /// the period as unknown.
+    private void recordSummary(List<Manifest> expired, PrunePlan plan, SnapshotUploader.Gate before)
+            throws IOException, InterruptedException {
+        int segments = plan.log().removed().size();
+        if (expired.isEmpty() && segments == 0) {
+            return;
+        }
+        before.pass();
+        try {
+            Catalog catalog = backups.catalog().markedFor(key.verifyingKey());
+            var prune = new PruneSummaries.Prune(address, clock.instant(), expired, segments);
+            backups.summaries().record(prune, catalog, log.gaps(), key);
+        } catch (IOException | UncheckedIOException | OperatorException failed) {
+            LOG.atWarn()
+                    .addKeyValue("cluster", backups.cluster())
+                    .addKeyValue("error", failed.getMessage())
+                    .log(
+                            "cannot store the prune summary, so backup report will lack these"
+                                    + " backups");
+        }
     }
 
     private void recordPruned(List<Manifest> expired, PrunePlan plan, SnapshotUploader.Gate before)

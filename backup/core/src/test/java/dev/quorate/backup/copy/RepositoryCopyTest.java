@@ -495,7 +495,12 @@ class RepositoryCopyTest {
         assertThat(source.log.catalog().gaps())
                 .extracting(Gap::kind)
                 .containsExactly(Gap.Kind.RETENTION);
-        assertThat(content(target)).isEqualTo(copied);
+        assertThat(content(target)).containsAllEntriesOf(copied);
+        assertThat(content(target).keySet())
+                .filteredOn(name -> !copied.containsKey(name))
+                .singleElement()
+                .asString()
+                .startsWith("prod/prunes/");
     }
 
     @Test

@@ -16,6 +16,7 @@ import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.PruneSummary;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.copy.RepositoryCopy;
@@ -156,6 +157,8 @@ final class CompleteRepository {
         objects.put("part", LAYOUT.part(LINEAGE, backup.id(), RepositoryLayout.HOLD));
         repository.recordPruned(List.of(history.snapshots.getFirst()), List.of(), key);
         objects.put("pruned", LAYOUT.pruned(LINEAGE));
+        var summary = new PruneSummary(CLUSTER, "file:///store", NOON, 0, 1, NOON, NOON, "");
+        put("summary", LAYOUT.summary(summary), summary);
         var choice = new BranchChoice(1, LINEAGE, List.of(), "jane", NOON);
         put("choice", LAYOUT.choice(choice), choice);
         var gap = Gap.ofRetention(LINEAGE, 10, NOON);

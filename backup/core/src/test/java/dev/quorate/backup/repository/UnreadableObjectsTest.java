@@ -94,7 +94,8 @@ class UnreadableObjectsTest {
                         "index",
                         "part",
                         "pruned",
-                        "succession");
+                        "succession",
+                        "summary");
         for (var object : stored.objects.entrySet()) {
             var repository =
                     stored.withoutIndex(

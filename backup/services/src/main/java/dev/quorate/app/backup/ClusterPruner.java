@@ -21,7 +21,7 @@ public record ClusterPruner(Cluster cluster, String user, InstantSource clock) {
         SigningKey key = cluster.pki().signer();
         var pruner =
                 new Pruner(repository, repository.log(key.verifyingKey()), key, policy, clock)
-                        .reportingTo(removal -> begin(removal, address));
+                        .reportingTo(removal -> begin(removal, address), address.toString());
         // A removal from another store must not excuse the loss of that backup in this one.
         boolean own = address.id().equals(cluster.backupStore().id());
         return own ? pruner.recordingIn(cluster.state()) : pruner;

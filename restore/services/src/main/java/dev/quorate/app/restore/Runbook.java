@@ -14,16 +14,11 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /// Provides the values for the runbook's templates in `src/main/jte`. Every command in a runbook
 /// can be run as printed. A group of options is empty or starts with a space.
 record Runbook(RunbookFacts facts) {
-    /// An underscore within a word has no meaning in Markdown.
-    private static final Pattern MARKUP =
-            Pattern.compile("[\\\\`*<>\\[\\]&~$]|(?<!\\p{Alnum})_|_(?!\\p{Alnum})");
-
     /// Renders the disaster recovery runbook of one cluster in Markdown.
     static List<String> lines(RunbookFacts facts) {
         return Templates.RUNBOOK.lines("runbook", Map.of("book", new Runbook(facts)));
@@ -171,23 +166,5 @@ record Runbook(RunbookFacts facts) {
                         .map("`%s`"::formatted)
                         .collect(Collectors.joining(", "));
         return files.isEmpty() ? "the one that OpenSSH uses for the hosts" : files;
-    }
-
-    /// Shows a name from etcd or a message as it is. Text that could be markup becomes a code span.
-    static String literal(String text) {
-        String shown = Text.printable(text);
-        if (!MARKUP.matcher(shown).find()) {
-            return shown;
-        }
-        String fence = "`";
-        while (shown.contains(fence)) {
-            fence += "`";
-        }
-        return fence + " " + shown + " " + fence;
-    }
-
-    /// Like [#literal], for a cell of a table.
-    static String cell(String text) {
-        return literal(text).replace("|", "\\|");
     }
 }

@@ -2,6 +2,8 @@ package dev.quorate.app.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.MarkdownText;
+
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -16,6 +18,6 @@ class RunbookTextTest {
                 "a`<i>``; ``` a`<i>`` ```"
             })
     void showsANameAsText(String name, String markdown) {
-        assertThat(Runbook.cell(name)).isEqualTo(markdown);
+        assertThat(MarkdownText.cell(name)).isEqualTo(markdown);
     }
 }
