@@ -22,6 +22,7 @@ final class CommandEffects {
                     "cluster history",
                     "cluster list",
                     "cluster status",
+                    "cluster validate",
                     "daemon status",
                     "dr status",
                     "etcd list",

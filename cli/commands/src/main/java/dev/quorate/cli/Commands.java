@@ -53,6 +53,7 @@ import dev.quorate.cli.cluster.ClusterScaleCommand;
 import dev.quorate.cli.cluster.ClusterSpecCommand;
 import dev.quorate.cli.cluster.ClusterStatusCommand;
 import dev.quorate.cli.cluster.ClusterTakeOverCommand;
+import dev.quorate.cli.cluster.ClusterValidateCommand;
 import dev.quorate.cli.cluster.LeaderCommand;
 import dev.quorate.cli.cluster.LeaderMoveCommand;
 import dev.quorate.cli.cluster.OpsCommand;
@@ -232,6 +233,7 @@ final class Commands {
                 new Verb("env", ClusterEnvCommand::new),
                 new Verb("spec", ClusterSpecCommand::new),
                 new Verb("endpoints", ClusterEndpointsCommand::new),
+                new Verb("validate", ClusterValidateCommand::new),
                 new Verb("apply", ClusterApplyCommand::new),
                 new Verb("scale", ClusterScaleCommand::new),
                 new Verb("defrag", ClusterDefragCommand::new),

@@ -8,10 +8,12 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.adoption.RegistrationService;
 import dev.quorate.app.automation.SingleRun;
 import dev.quorate.app.jobs.DaemonIdentities;
+import dev.quorate.app.kit.RecoveryKit;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.notify.DaemonOptions;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.QuietOption;
 import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
@@ -60,6 +62,7 @@ import java.util.Optional;
         footer = {
             "  quorate daemon run",
             "  quorate daemon run --once --quiet",
+            "  quorate daemon run --recovery-kit prod.kit --recovery-kit staging.kit",
             "  quorate daemon run --listen 192.0.2.10:7380 --log-format json",
             "  quorate daemon run --listen 0.0.0.0:7380 --tls-cert server.crt --tls-key server.key",
             "  quorate daemon run --spec prod.yaml --signing-key key.pem"
@@ -89,6 +92,14 @@ public final class DaemonRunCommand extends BaseCommand {
                     "Take a snapshot, run the verification and the retention if they are due, and"
                             + " exit. For cron.")
     private boolean once;
+
+    @Option(
+            names = "--recovery-kit",
+            paramLabel = "FILE",
+            converter = IdentityOption.FileName.class,
+            description =
+                    "Recovery kit that supplies a backup identity. Repeat it for each cluster.")
+    private List<Path> kits = List.of();
 
     @Mixin private QuietOption quiet;
     @Mixin private ServerOptions server;
@@ -124,10 +135,11 @@ public final class DaemonRunCommand extends BaseCommand {
     }
 
     private AgeIdentities identities(DaemonOptions options) throws IOException {
-        return services()
-                .daemonIdentities()
-                .load(options.identities())
-                .and(givenKit().map(DaemonIdentities::of).orElse(AgeIdentities.NONE));
+        AgeIdentities all = services().daemonIdentities().load(options.identities());
+        for (Path kit : kits) {
+            all = all.and(DaemonIdentities.of(RecoveryKit.read(kit)));
+        }
+        return all;
     }
 
     private void register(ProgressListener progress) throws IOException, InterruptedException {

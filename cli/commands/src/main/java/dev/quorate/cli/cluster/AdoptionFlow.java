@@ -222,7 +222,7 @@ record AdoptionFlow(
         }
         kit.report(terminal);
         kit.reportNewRecipients(base, terminal);
-        return ExitCode.DONE;
+        return change.dryRun && !unchanged ? ExitCode.WOULD_CHANGE : ExitCode.DONE;
     }
 
     /// Checks the nodes and, unless this is a dry run, turns on automatic repair.

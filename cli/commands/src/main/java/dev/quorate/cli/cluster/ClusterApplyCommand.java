@@ -9,6 +9,7 @@ import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.ChangeResult;
 import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.app.cluster.KitUpdate;
+import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.KitWriterOption;
@@ -33,6 +34,7 @@ import picocli.CommandLine.Option;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /// Implements `quorate cluster apply`.
 @Command(
@@ -48,7 +50,7 @@ import java.util.List;
         },
         footer = {
             "  quorate cluster apply -c prod -f prod.yaml",
-            "  quorate cluster apply -c prod -f prod.yaml --dry-run",
+            "  quorate cluster apply -f prod.yaml --dry-run --exit-code",
             "  quorate cluster apply -c prod --recovery-kit prod.kit",
             "  quorate cluster apply -c prod"
         })
@@ -58,7 +60,9 @@ public final class ClusterApplyCommand extends ChangeCommand {
     @Option(
             names = {"-f", "--file"},
             paramLabel = "FILE",
-            description = "Changed spec to store and apply (default: the stored spec).")
+            description =
+                    "Changed spec to store and apply, or - for the standard input (default: the"
+                            + " stored spec). It supplies the cluster name.")
     private @Nullable Path file;
 
     @Option(
@@ -66,6 +70,11 @@ public final class ClusterApplyCommand extends ChangeCommand {
             paramLabel = "NAME",
             description = "Cluster name, to confirm a spec that weakens protection.")
     private @Nullable String confirm;
+
+    @Option(
+            names = "--exit-code",
+            description = "With --dry-run, exit with 16 if anything would change.")
+    private boolean exitCodeForChanges;
 
     @Mixin private ClusterArgument option;
     @Mixin private OverrideOptions override;
@@ -77,7 +86,15 @@ public final class ClusterApplyCommand extends ChangeCommand {
     private KitUpdate kit = KitUpdate.NONE;
 
     @Override
+    public Optional<String> defaultCluster() throws IOException {
+        return file == null ? super.defaultCluster() : Optional.of(SpecLoader.nameIn(file));
+    }
+
+    @Override
     public Integer call() throws IOException, InterruptedException {
+        if (exitCodeForChanges && !change.dryRun) {
+            throw usageError("--exit-code needs --dry-run");
+        }
         override.validate(spec.commandLine());
         noEncryption.validate();
 
@@ -106,7 +123,9 @@ public final class ClusterApplyCommand extends ChangeCommand {
                                         .on(cluster.name())
                                         .comment("the first backup that the kit opens"));
             }
-            return exitCode;
+            return exitCode == ExitCode.WOULD_CHANGE && !exitCodeForChanges
+                    ? ExitCode.DONE
+                    : exitCode;
         }
     }
 
@@ -155,9 +174,16 @@ public final class ClusterApplyCommand extends ChangeCommand {
         var drift = service.flagDrift(plan);
         printDrift(terminal(), cluster.name(), drift);
         var hookFailed = EndpointsHook.failure(cluster.spec(), cluster.state()).isPresent();
-        return (drift.isEmpty() && complete && !hookFailed && settled) || change.dryRun
-                ? code
-                : ExitCode.WARNINGS;
+        if (change.dryRun) {
+            return wouldChange(cluster, plan) ? ExitCode.WOULD_CHANGE : code;
+        }
+        return drift.isEmpty() && complete && !hookFailed && settled ? code : ExitCode.WARNINGS;
+    }
+
+    private boolean wouldChange(ManagedCluster cluster, ChangePlan plan) throws IOException {
+        return !plan.isNoOp()
+                || !weakenings(plan).isEmpty()
+                || services().certificates().namesDiffer(cluster, plan.desired().extraNames());
     }
 
     @Override

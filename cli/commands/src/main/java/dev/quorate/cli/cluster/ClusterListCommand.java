@@ -2,6 +2,7 @@ package dev.quorate.cli.cluster;
 
 import dev.quorate.app.ResultJson;
 import dev.quorate.app.status.model.ClusterSummary;
+import dev.quorate.app.status.model.Statement.Topic;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.OutputOptions;
@@ -22,7 +23,7 @@ import java.util.List;
         name = "list",
         aliases = "ls",
         description = {
-            "List all clusters and their health",
+            "List all clusters with their health, backups and drills",
             "Exits with code 3 if the files of a cluster in the state directory cannot be read."
         },
         footer = {"  quorate cluster list", "  quorate cluster list --all -o json"})
@@ -50,15 +51,38 @@ public final class ClusterListCommand extends BaseCommand {
     }
 
     private static void printText(Terminal terminal, List<ClusterSummary> clusters) {
-        var table = new Table("NAME", "STATUS", "MEMBERS", "VERSION", "REVISION");
+        var table =
+                new Table(
+                        "NAME",
+                        "STATUS",
+                        "MEMBERS",
+                        "VERSION",
+                        "REVISION",
+                        "LAST BACKUP",
+                        "RPO",
+                        "LAST DRILL",
+                        "QUOTA");
         for (var cluster : clusters) {
             table.row(
                     cluster.name(),
                     cluster.status(),
                     cluster.members().map(Object::toString).orElse(""),
                     cluster.etcdVersion().orElse(cluster.readable() ? "unknown" : ""),
-                    cluster.revision().map(Object::toString).orElse(""));
+                    cluster.revision().map(Object::toString).orElse(""),
+                    cluster.cell(Topic.BACKUPS),
+                    cluster.cell(Topic.RPO),
+                    drill(cluster),
+                    cluster.quotaUsedPercent().map(percent -> percent + "%").orElse(""));
         }
         terminal.data(table, "No clusters found.");
+    }
+
+    private static String drill(ClusterSummary cluster) {
+        String result = cluster.cell(Topic.DRILL);
+        if (cluster.lastDrill().isEmpty()) {
+            return result;
+        }
+        var backups = cluster.source().orElseThrow().protection();
+        return result + " " + backups.ago(cluster.lastDrill().get().at());
     }
 }

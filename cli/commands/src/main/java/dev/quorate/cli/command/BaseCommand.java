@@ -166,7 +166,7 @@ public abstract class BaseCommand
     }
 
     @Override
-    public final Optional<String> defaultCluster() throws IOException {
+    public Optional<String> defaultCluster() throws IOException {
         return isHarmless() ? Optional.of(clusters().onlyName()) : Optional.empty();
     }
 

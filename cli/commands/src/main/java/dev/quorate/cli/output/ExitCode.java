@@ -13,6 +13,9 @@ public final class ExitCode {
     /// A critical condition was found, such as lost quorum or an expired certificate.
     public static final int CRITICAL = 4;
 
+    /// A dry run with `--exit-code` has found something to change.
+    public static final int WOULD_CHANGE = 16;
+
     /// The reader closed standard output. Programs killed by SIGPIPE exit with the same code.
     public static final int OUTPUT_CLOSED = 141;
 

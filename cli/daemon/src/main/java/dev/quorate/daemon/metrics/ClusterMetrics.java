@@ -10,6 +10,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ReconcileStatus;
@@ -104,14 +105,31 @@ record ClusterMetrics(ClusterSample sample, Series series) {
                     "quorate_cluster_members_desired",
                     "Number of voters in the spec of a managed cluster",
                     spec.members());
-            series.gauge(
-                    "quorate_cluster_db_quota_bytes",
-                    "Database size at which a managed cluster rejects writes",
-                    spec.etcd().quotaBytes());
         }
+        series.gauge(
+                "quorate_cluster_db_quota_bytes",
+                "Database size at which the cluster rejects writes; for an adopted cluster, the"
+                        + " lowest quota in its members' metrics",
+                quota(probe.spec()));
+        labels(probe.spec());
         view.members().forEach(member -> member(probe, member));
         counts(view);
         view.alarms().forEach((alarm, members) -> members.forEach(id -> alarm(view, alarm, id)));
+    }
+
+    private Optional<Long> quota(ClusterSpec spec) {
+        if (spec instanceof ManagedSpec managed) {
+            return Optional.of(managed.etcd().quotaBytes());
+        }
+        return sample.stored().performance().flatMap(report -> report.performance().quotaBytes());
+    }
+
+    private void labels(ClusterSpec spec) {
+        Series labelled = series;
+        for (var label : spec.policies().labels().entrySet()) {
+            labelled = labelled.with(label.getKey(), label.getValue());
+        }
+        labelled.info("quorate_cluster_info", "Always 1; also has the spec's `metadata.labels`");
     }
 
     private void member(Probe probe, MemberView member) {

@@ -38,9 +38,6 @@ public record Alert(
 
     static final String RUNBOOK = "runbook_url";
 
-    static final Set<String> OWN_LABELS =
-            Set.of(INCIDENT, "alertname", "cluster", "condition", "severity", "subject", "type");
-
     /// A message that a receiver rejects as too large would block all later ones.
     private static final int SUMMARY_MAX = 1000;
 

@@ -4,6 +4,7 @@ import dev.quorate.Text;
 import dev.quorate.http.HttpRoute;
 import dev.quorate.manager.json.JsonFormat;
 import dev.quorate.manager.release.ExternalCommand;
+import dev.quorate.manager.spec.codec.LabelsFormat;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -92,7 +93,8 @@ public sealed interface Channel {
             String labels =
                     new TreeMap<>(alert.labels())
                             .entrySet().stream()
-                                    .filter(label -> !Alert.OWN_LABELS.contains(label.getKey()))
+                                    .filter(label ->
+                                            !LabelsFormat.RESERVED.contains(label.getKey()))
                                     .map(label -> label.getKey() + "=" + label.getValue())
                                     .collect(Collectors.joining(", "));
             if (!labels.isEmpty()) {

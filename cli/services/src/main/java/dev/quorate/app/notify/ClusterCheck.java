@@ -79,7 +79,7 @@ public record ClusterCheck(
                 each -> grace.covers(each, now) || work.explains(each),
                 repairs,
                 start -> periods.computeIfAbsent(start, _ -> periods(state, start, now)),
-                config,
+                config.forCluster(state),
                 now);
     }
 

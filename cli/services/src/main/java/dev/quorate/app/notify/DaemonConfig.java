@@ -1,8 +1,11 @@
 package dev.quorate.app.notify;
 
+import dev.quorate.OperatorException;
 import dev.quorate.io.UserText;
 import dev.quorate.manager.spec.codec.DurationRange;
+import dev.quorate.manager.spec.codec.LabelsFormat;
 import dev.quorate.manager.spec.codec.SpecFile;
+import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecResult;
 import dev.quorate.manager.spec.value.DurationText;
 import dev.quorate.manager.spec.yaml.CharacterCheck;
@@ -13,8 +16,10 @@ import dev.quorate.manager.spec.yaml.Section;
 import dev.quorate.manager.spec.yaml.SectionSchema;
 import dev.quorate.manager.spec.yaml.YamlDocument;
 import dev.quorate.manager.spec.yaml.YamlNode;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -135,7 +140,7 @@ public record DaemonConfig(
         }
         return new DaemonConfig(
                 channels.stream().distinct().toList(),
-                root.field("labels").map(DaemonConfig::labels).orElse(Map.of()),
+                root.field("labels").map(LabelsFormat::read).orElse(Map.of()),
                 runbookUrl(root),
                 root.optional("massDeletions", YamlNode.Scalar::asBoolean, "use true or false")
                         .orElse(false),
@@ -170,17 +175,17 @@ public record DaemonConfig(
         return channels;
     }
 
-    private static Map<String, String> labels(Field field) {
-        var remedy = "use names and values such as {site: eu-1}";
-        var labels = new TreeMap<String, String>();
-        for (var label : field.entries(remedy)) {
-            if (Alert.OWN_LABELS.contains(label.name()) || !label.name().matches("[a-zA-Z]\\w*")) {
-                label.refuseKey("is reserved or not a valid label name", remedy);
-            }
-            label.read(YamlNode.Scalar::text, remedy)
-                    .ifPresent(value -> labels.put(label.name(), value));
+    /// Returns this configuration with the labels of a cluster's spec, which take precedence.
+    DaemonConfig forCluster(StoredClusterState state) {
+        var all = new TreeMap<>(labels);
+        try {
+            SpecReader.readPublished(UserText.read(state.specFile()))
+                    .ifPresent(spec -> all.putAll(spec.policies().labels()));
+        } catch (IOException | UncheckedIOException | OperatorException _) {
+            // The alert about an unreadable state must still be sent.
+            return this;
         }
-        return labels;
+        return new DaemonConfig(channels, all, runbookUrl, massDeletions, heartbeat, options);
     }
 
     private static Optional<RunbookUrl> runbookUrl(Section root) {

@@ -84,7 +84,7 @@ public final class MassDeletionAlerts {
     }
 
     private Alert alert(Spike spike, Instant now) throws IOException {
-        var labels = new TreeMap<>(config.labels());
+        var labels = new TreeMap<>(config.forCluster(state).labels());
         labels.put("alertname", "QuorateMassDeletion");
         labels.put("cluster", state.name());
         labels.put("severity", "info");

@@ -14,7 +14,6 @@ import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.app.status.model.ClusterSummary;
 import dev.quorate.app.status.model.ClusterSummary.Lifecycle;
 import dev.quorate.app.status.model.Condition;
-import dev.quorate.app.status.model.Health;
 import dev.quorate.app.status.model.PodFacts;
 import dev.quorate.app.status.rules.StatusRules;
 import dev.quorate.backup.status.ArchiverHeartbeat;
@@ -167,18 +166,14 @@ public final class StatusService {
                                         new ClusterSummary(
                                                 name,
                                                 Optional.of(Lifecycle.DESTROYED),
-                                                Health.UNKNOWN,
                                                 Optional.of(0),
-                                                version,
-                                                Optional.empty());
+                                                version);
                                 case AdoptedCluster _ ->
                                         new ClusterSummary(
                                                 name,
                                                 Optional.of(Lifecycle.FORGOTTEN),
-                                                Health.UNKNOWN,
                                                 Optional.empty(),
-                                                version,
-                                                Optional.empty());
+                                                version);
                             });
                 }
             } catch (OperatorException | IOException e) {

@@ -86,13 +86,31 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
     ///
     /// @param drills the schedule of restore drills; empty if none are scheduled
     /// @param defrag scheduled defragmentation, if enabled
+    /// @param labels `metadata.labels`, by which alerts are routed
     record Policies(
             BackupSettings backup,
             ObjectiveSettings objectives,
             Optional<CronSchedule> drills,
-            Optional<DefragSettings> defrag) {
+            Optional<DefragSettings> defrag,
+            Map<String, String> labels) {
+        public Policies {
+            labels = Map.copyOf(labels);
+        }
+
+        public Policies(
+                BackupSettings backup,
+                ObjectiveSettings objectives,
+                Optional<CronSchedule> drills,
+                Optional<DefragSettings> defrag) {
+            this(backup, objectives, drills, defrag, Map.of());
+        }
+
         Policies withBackup(BackupSettings wanted) {
-            return new Policies(wanted, objectives, drills, defrag);
+            return new Policies(wanted, objectives, drills, defrag, labels);
+        }
+
+        public Policies withLabels(Map<String, String> wanted) {
+            return new Policies(backup, objectives, drills, defrag, wanted);
         }
     }
 

@@ -57,6 +57,16 @@ public final class SpecLoader {
         this.serverChecks = serverChecks;
     }
 
+    /// Checks what the file alone can show.
+    public static ClusterSpec validate(Path file) {
+        return SpecReader.readAlone(file).orThrow();
+    }
+
+    /// Returns the name of the cluster that a file describes.
+    public static String nameIn(Path file) {
+        return SpecReader.nameIn(file);
+    }
+
     /// Reads the spec of a restored cluster, which inherits omitted settings from its source.
     public ManagedSpec readForRestore(
             Path file, Optional<ClusterSpec> source, ProgressListener progress)

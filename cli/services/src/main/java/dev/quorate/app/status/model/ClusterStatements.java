@@ -86,7 +86,7 @@ record ClusterStatements(ClusterStatus status) {
             return Statement.of(Topic.DATABASE, size + revision, size, "quota unknown");
         }
         long quota = status.quotaBytes().get();
-        long percent = bytes * 100 / quota;
+        long percent = status.quotaUsedPercent().orElseThrow();
         String share = "of %s (%d%%)".formatted(Text.size(quota), percent);
         return Statement.of(Topic.DATABASE, size + " " + share + revision, size, share)
                 .markedFor(status.conditions(), Reason.QUOTA_FILLING)

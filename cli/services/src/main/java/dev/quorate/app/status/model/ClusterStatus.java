@@ -167,6 +167,11 @@ public record ClusterStatus(
                 .max(Comparator.naturalOrder());
     }
 
+    /// Returns the share of the quota that the largest database takes.
+    public Optional<Long> quotaUsedPercent() {
+        return databaseSize().flatMap(bytes -> quotaBytes().map(quota -> bytes * 100 / quota));
+    }
+
     /// Returns the quota in the spec or, for an adopted cluster, in the members' metrics.
     public Optional<Long> quotaBytes() {
         return spec().desiredSettings()

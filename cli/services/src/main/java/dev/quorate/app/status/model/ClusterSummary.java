@@ -1,7 +1,13 @@
 package dev.quorate.app.status.model;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
+
+import dev.quorate.backup.log.LatestDrill;
+import dev.quorate.backup.status.RepositorySummary.Newest;
 import dev.quorate.manager.state.ClusterRecord.State;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 
 /// One row of `cluster list`. Unknown values are empty.
@@ -13,7 +19,32 @@ public record ClusterSummary(
         Health health,
         Optional<Integer> members,
         Optional<String> etcdVersion,
-        Optional<Long> revision) {
+        Optional<Long> revision,
+        Optional<Instant> lastBackupAt,
+        Optional<Duration> rpoSeconds,
+        Optional<LatestDrill.Report> lastDrill,
+        Optional<Long> quotaUsedPercent,
+        @JsonIgnore Optional<ClusterStatus> source) {
+    /// Creates the row of a cluster that has no status.
+    public ClusterSummary(
+            String name,
+            Optional<Lifecycle> lifecycle,
+            Optional<Integer> members,
+            Optional<String> etcdVersion) {
+        this(
+                name,
+                lifecycle,
+                Health.UNKNOWN,
+                members,
+                etcdVersion,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
+    }
+
     /// Refines [State] with `FORGOTTEN`, the end of an adopted cluster.
     public enum Lifecycle {
         BOOTSTRAPPING,
@@ -30,13 +61,19 @@ public record ClusterSummary(
         if (!status.clusterId().isEmpty()) {
             members = Optional.of(status.members().size());
         }
+        BackupStatus backups = status.protection();
         return new ClusterSummary(
                 status.name(),
                 Optional.of(Lifecycle.ACTIVE),
                 status.health(),
                 members,
                 status.knownEtcdVersion(),
-                status.revision());
+                status.revision(),
+                backups.newest().map(Newest::takenAt),
+                Optional.of(backups.rpo()),
+                backups.drill().map(drill -> drill.report(backups.now())),
+                status.quotaUsedPercent(),
+                Optional.of(status));
     }
 
     public ClusterSummary in(State state) {
@@ -48,17 +85,27 @@ public record ClusterSummary(
                     case DESTROYING -> Lifecycle.DESTROYING;
                     case DESTROYED -> Lifecycle.DESTROYED;
                 };
-        return new ClusterSummary(name, Optional.of(shown), health, members, etcdVersion, revision);
+        return new ClusterSummary(
+                name,
+                Optional.of(shown),
+                health,
+                members,
+                etcdVersion,
+                revision,
+                lastBackupAt,
+                rpoSeconds,
+                lastDrill,
+                quotaUsedPercent,
+                source);
     }
 
     public static ClusterSummary unknown(String name) {
-        return new ClusterSummary(
-                name,
-                Optional.empty(),
-                Health.UNKNOWN,
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty());
+        return new ClusterSummary(name, Optional.empty(), Optional.empty(), Optional.empty());
+    }
+
+    /// Returns the short form of a statement, or an empty string without a status.
+    public String cell(Statement.Topic topic) {
+        return source.map(status -> status.statement(topic).value()).orElse("");
     }
 
     /// Returns the health of an active cluster, and otherwise its lifecycle state.

@@ -4,6 +4,8 @@ import dev.quorate.io.UserText;
 import dev.quorate.manager.spec.yaml.Position;
 import dev.quorate.manager.spec.yaml.ProblemCollector;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -13,9 +15,15 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 
-/// Reads a spec file as text, and reports why it cannot be read.
+/// Reads a spec file or the standard input as text, and reports why it cannot be read.
 public final class SpecFile {
+    private static final Set<Path> STANDARD_INPUT = Set.of(Path.of("-"), Path.of("/dev/stdin"));
+
+    /// A command reads its spec several times, and a pipe can be read only once.
+    private static byte @Nullable [] input;
+
     private final Path file;
     private final ProblemCollector problems;
 
@@ -27,6 +35,9 @@ public final class SpecFile {
     /// Returns the text, or empty if a problem was reported.
     public Optional<String> read() {
         try {
+            if (STANDARD_INPUT.contains(file)) {
+                return Optional.of(UserText.decode(file.toString(), standardInput()));
+            }
             var before = Files.readAttributes(file, BasicFileAttributes.class);
             if (!before.isRegularFile()) {
                 return refuse(
@@ -44,6 +55,13 @@ public final class SpecFile {
         } catch (IOException e) {
             return refuse(describe(e), "specify a readable YAML file");
         }
+    }
+
+    private static synchronized byte[] standardInput() throws IOException {
+        if (input == null) {
+            input = System.in.readNBytes(UserText.BYTES_MAX + 1);
+        }
+        return input;
     }
 
     static boolean changed(BasicFileAttributes before, BasicFileAttributes after) {

@@ -64,6 +64,7 @@ final class SpecFormat {
     private final Optional<FlagNames> knownFlags;
     private final Optional<ManagedSpec> current;
     private final Key<String> name;
+    private final Key<Map<String, String>> labels;
     private final Keys<ClusterSpec> spec;
     private final Decoder<AdoptedAccess> external;
     private final Key<EtcdVersion> version;
@@ -85,6 +86,9 @@ final class SpecFormat {
         header = List.of(constant("apiVersion", "quorate.dev/v1"), constant("kind", "EtcdCluster"));
         var metadata = document.mapping("metadata", "Identifies the cluster.");
         name = metadata.key("name", NAME, ClusterSpec::name).required("The cluster name.");
+        labels =
+                metadata.key("labels", LabelsFormat.TYPE, all -> all.policies().labels())
+                        .optional("Labels for the cluster's notifications and its info metric.");
         spec =
                 document.mapping("spec", "The desired state.")
                         .constraint("if: {required: [external]}, else: {required: [hosts]}")
@@ -146,7 +150,7 @@ final class SpecFormat {
         if (section.isEmpty()) {
             return Optional.empty();
         }
-        var common = policies.get(in);
+        var common = policies.get(in).withLabels(labels.read(in).orElse(Map.of()));
         var store = common.backup().store().orElse(new StoreAddress.Directory(defaultStore));
         var directory = store.directory();
         var complete =

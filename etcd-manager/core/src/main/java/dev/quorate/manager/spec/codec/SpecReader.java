@@ -1,6 +1,7 @@
 package dev.quorate.manager.spec.codec;
 
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.FlagNames;
 import dev.quorate.manager.spec.yaml.CharacterCheck;
@@ -15,6 +16,7 @@ import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
 import dev.quorate.manager.spec.yaml.YamlNode.Sequence;
 
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -98,6 +100,50 @@ public final class SpecReader {
     /// Reads a spec that a user wrote.
     public SpecResult read(Path file) {
         return read(file, SpecOrigin.USER);
+    }
+
+    /// Reads a user's spec as that of a new cluster, without a state and without this machine's
+    /// ports.
+    public static SpecResult readAlone(Path file) {
+        var hosts = new HashMap<String, HostSpec>();
+        LocalDefaults placeholders =
+                (_, name) -> hosts.computeIfAbsent(name, _ -> placeholder(name, hosts.size()));
+        return new SpecReader(UNUSED_STORE).withLocalDefaults(placeholders).read(file);
+    }
+
+    /// Its ports are above those that a user would choose.
+    private static HostSpec placeholder(String name, int number) {
+        int port = 65_534 - 2 * number;
+        Path data = UNUSED_STORE.resolveSibling("data-" + number);
+        return new HostSpec(name, "127.0.0.1", "", true, port, port + 1, data);
+    }
+
+    /// Returns `metadata.name`. The other keys can only be judged with the cluster of that name.
+    ///
+    /// @throws dev.quorate.OperatorException with the file's problems, if it has no name
+    public static String nameIn(Path file) {
+        var ignored = new ProblemCollector(file.toString());
+        try {
+            Optional<YamlNode> name =
+                    new SpecFile(file, ignored)
+                            .read()
+                            .flatMap(text -> YamlDocument.read(text, ignored))
+                            .flatMap(root -> child(root, "metadata"))
+                            .flatMap(metadata -> child(metadata, "name"));
+            if (name.orElse(null) instanceof Scalar scalar && !scalar.isNull()) {
+                return scalar.text();
+            }
+        } catch (TooManyProblemsException _) {
+            // The next reading reports them.
+        }
+        return readAlone(file).orThrow().name();
+    }
+
+    private static Optional<YamlNode> child(YamlNode node, String key) {
+        if (node instanceof Mapping mapping) {
+            return mapping.entry(key).map(YamlNode.Entry::value);
+        }
+        return Optional.empty();
     }
 
     /// Reads a spec that [SpecWriter] wrote, with the relaxed rules of [SpecOrigin#STORED]. The
