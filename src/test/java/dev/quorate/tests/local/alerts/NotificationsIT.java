@@ -105,9 +105,9 @@ class NotificationsIT {
                     .hasSameElementsAs(receiver.calls("/direct").getFirst().body().propertyNames());
             assertThat(
                             receiver.await("/rules", QUORUM_LOST, "firing")
-                                    .at("/annotations/runbook_url")
+                                    .at("/annotations/docs")
                                     .asString())
-                    .endsWith("/conditions.md#quorumlost");
+                    .isEqualTo("conditions.md#quorumlost");
             assertThat(own.toString()).doesNotContain("runbook_url");
             receiver.await("/rules", "EtcdMajorityDown", "firing");
             assertThat(receiver.alerts("/hook", "QuorateArchiveFailing")).isEmpty();
