@@ -251,20 +251,6 @@ class ClusterCollectorTest {
     }
 
     private void probeAdopted() {
-        var access =
-                new AdoptedAccess(
-                        List.of(URI.create("https://127.0.0.1:2379")),
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        AdoptedAccess.InstallationKind.OTHER);
-        collector.observed(
-                new AdoptedSpec(
-                        "dev",
-                        access,
-                        cluster.spec().policies(),
-                        ClusterSpec.ReplacementSettings.OFF),
-                cluster.view(3),
-                Duration.ZERO);
+        collector.observed(cluster.adoptedSpec(), cluster.view(3), Duration.ZERO);
     }
 }

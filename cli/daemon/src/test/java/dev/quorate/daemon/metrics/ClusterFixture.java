@@ -17,6 +17,8 @@ import dev.quorate.manager.observe.Membership.Member;
 import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.spec.AdoptedAccess;
+import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.ObjectiveSettings;
 import dev.quorate.manager.spec.HostSpec;
@@ -36,6 +38,7 @@ import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -77,6 +80,18 @@ record ClusterFixture(StoredClusterState state, ManagedSpec spec) {
                 new ClusterPki.Validity(Duration.ofDays(3650), Duration.ofDays(90)),
                 NOW);
         return new ClusterFixture(state, protectedBy(spec));
+    }
+
+    AdoptedSpec adoptedSpec() {
+        var access =
+                new AdoptedAccess(
+                        List.of(URI.create("https://127.0.0.1:2379")),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        AdoptedAccess.InstallationKind.OTHER);
+        return new AdoptedSpec(
+                spec.name(), access, spec.policies(), ClusterSpec.ReplacementSettings.OFF);
     }
 
     /// Adds drills and objectives to a spec.

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.Problem;
 import dev.quorate.app.automation.StoreProbeResult;
 import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Performance;
+import dev.quorate.app.status.model.PerformanceReport;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Membership;
@@ -23,6 +25,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -53,6 +56,20 @@ class MetricsRoutesTest {
 
     private String scrape() throws IOException, InterruptedException {
         return Scrape.get(server, "/metrics").body();
+    }
+
+    @Test
+    void exportsTheQuotaOfAnAdoptedCluster() throws Exception {
+        var known = ClusterFixture.in(root, "dev");
+        var measured =
+                new Performance(
+                        ClusterFixture.NOW, List.of(), Optional.of(4096L), Optional.empty());
+        PerformanceReport.file(known.state()).write(new PerformanceReport(1, measured, List.of()));
+        var collector = metrics.register(known.state());
+
+        collector.observed(known.adoptedSpec(), known.view(3), Duration.ZERO);
+
+        assertThat(scrape()).contains("quorate_cluster_db_quota_bytes{cluster=\"dev\"} 4096.0");
     }
 
     @Test
