@@ -329,7 +329,7 @@ class ArchitectureTest {
                     # These check the key and the name, and drop the padding.
                     Pass.keep: DocumentScan SegmentFetcher
                     # A message may show only a key that is in the state, or that the operator has named.
-                    VerifyingKey.fingerprint: AdoptionPlanner AdoptionService AuthenticVersions BackupInfo CatalogReader CertificateService ClusterRegistry Escrow FirstBackup KitFile KitReader KitRecord ManagerRecovery RecoveryCommand RegistrationService RunbookService SignedJson SigningKey SigningKeyRotation Successions UncoveredBackups VersionCheck
+                    VerifyingKey.fingerprint: AdoptionPlanner AdoptionService AuthenticVersions BackupInfo CatalogReader CertificateService ClusterRegistry Escrow FirstBackup KitFile KitReader KitRecord ManagerRecovery PeriodReader RecoveryCommand RegistrationService RunbookService SignedJson SigningKey SigningKeyRotation Successions UncoveredBackups VersionCheck
                     # URI finds no host in some names that etcdctl accepts. Use Urls for the URLs of etcd and S3.
                     URI.getHost: Urls KubeconfigReader ListenAddress
                     # HttpRoute builds each HTTP client, as direct or for the internet. The others read files of the jar, or belong to a store's SDK.

@@ -178,7 +178,7 @@ public final class PeriodReader {
                 .sorted(Comparator.comparing(Gap::recordedAt))
                 .map(gap ->
                         new PeriodReport.Loss(
-                                gap.lineage().text(),
+                                gap.lineage(),
                                 gap.first(),
                                 gap.last(),
                                 gap.reason(),

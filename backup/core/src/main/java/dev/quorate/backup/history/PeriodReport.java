@@ -1,5 +1,7 @@
 package dev.quorate.backup.history;
 
+import dev.quorate.backup.format.LineageId;
+
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -55,7 +57,7 @@ public record PeriodReport(
 
     /// Revisions that cannot be restored, for another reason than retention.
     public record Loss(
-            String lineage,
+            LineageId lineage,
             long firstRevision,
             long lastRevision,
             String reason,

@@ -403,9 +403,9 @@ public final class Pruner {
         }
         before.pass();
         try {
-            Catalog catalog = backups.catalog().markedFor(key.verifyingKey());
+            var stored = StoredHistory.read(backups, log, key.verifyingKey());
             var prune = new PruneSummaries.Prune(address, clock.instant(), expired, segments);
-            backups.summaries().record(prune, catalog, log.gaps(), key);
+            backups.summaries().record(prune, stored.backups(), stored.log().gaps(), key);
         } catch (IOException | UncheckedIOException | OperatorException failed) {
             LOG.atWarn()
                     .addKeyValue("cluster", backups.cluster())

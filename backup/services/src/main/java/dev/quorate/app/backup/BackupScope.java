@@ -12,6 +12,8 @@ import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.Branches;
 import dev.quorate.backup.history.HistoryLedger;
+import dev.quorate.backup.history.PeriodReader;
+import dev.quorate.backup.history.PeriodReport;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.history.UnrecordedForks;
 import dev.quorate.backup.log.ChangeLog;
@@ -354,6 +356,12 @@ public sealed class BackupScope implements AutoCloseable {
     public StoredHistory allBranches() throws IOException {
         return StoredHistory.read(repository, log(), requireSigner())
                 .withMismatchAllowed(choice.mismatchAllowed());
+    }
+
+    /// Reports a period from the records that the trusted key has signed.
+    public PeriodReport report(PeriodReader.Period period) throws IOException {
+        var reader = new PeriodReader(store, name(), requireTrust(), period);
+        return reader.read(allBranches(), address.toString());
     }
 
     /// Returns the branches, including those that no daemon has recorded yet.

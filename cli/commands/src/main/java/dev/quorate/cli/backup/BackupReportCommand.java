@@ -110,9 +110,7 @@ public final class BackupReportCommand extends RepositoryCommand {
             throws IOException {
         try (BackupScope scope =
                 trust.open(services().repositories(), name, store.choice(spec.commandLine()))) {
-            var reader =
-                    new PeriodReader(scope.store(), scope.name(), scope.requireTrust(), period);
-            return reader.read(scope.allBranches(), scope.address().toString());
+            return scope.report(period);
         }
     }
 

@@ -105,7 +105,7 @@ final class ReportMarkdown {
             row(
                     Text.time(gap.detectedAt()),
                     gap.firstRevision() + " to " + gap.lastRevision(),
-                    gap.lineage(),
+                    gap.lineage().text(),
                     gap.reason(),
                     gap.accepted() ? "yes" : "no");
         }
