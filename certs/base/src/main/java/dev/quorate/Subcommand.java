@@ -49,6 +49,7 @@ public enum Subcommand {
     CLUSTER_SPEC("cluster spec", StoreUse.NONE),
     CLUSTER_STATUS("cluster status", StoreUse.NONE),
     CLUSTER_TAKE_OVER("cluster take-over", StoreUse.NONE),
+    CLUSTER_TOP("cluster top", StoreUse.DECRYPTS),
     CLUSTER_UPGRADE("cluster upgrade", StoreUse.NONE),
     DAEMON_INSTALL("daemon install", StoreUse.NONE),
     DAEMON_NOTIFY_TEST("daemon notify-test", StoreUse.NONE),

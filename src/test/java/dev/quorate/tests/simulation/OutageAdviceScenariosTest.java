@@ -70,7 +70,7 @@ class OutageAdviceScenariosTest {
         Story.play(story -> {
             story.deployment.site.fillDatabase(2);
 
-            expectProcedure(story, "cluster upgrade 3.7.3", "cluster defrag");
+            expectProcedure(story, "cluster upgrade 3.7.3", "cluster top, cluster defrag");
         });
     }
 

@@ -161,6 +161,7 @@ class TwoFaultsSimulationTest {
     private static boolean applies(String line) {
         return !line.startsWith("quorate member logs")
                 && !line.startsWith("quorate cluster spec")
+                && !line.startsWith("quorate cluster top")
                 && !line.endsWith("# if etcd is stopped");
     }
 }

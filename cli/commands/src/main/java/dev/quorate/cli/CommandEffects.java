@@ -23,6 +23,7 @@ final class CommandEffects {
                     "cluster list",
                     "cluster status",
                     "cluster validate",
+                    "cluster top",
                     "daemon status",
                     "dr status",
                     "etcd list",

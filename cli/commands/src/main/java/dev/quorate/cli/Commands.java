@@ -78,6 +78,7 @@ import dev.quorate.cli.kube.KubeRestoreCommand;
 import dev.quorate.cli.kube.KubeRevertCommand;
 import dev.quorate.cli.maintenance.ClusterDefragCommand;
 import dev.quorate.cli.maintenance.ClusterLoadTestCommand;
+import dev.quorate.cli.maintenance.ClusterTopCommand;
 import dev.quorate.cli.maintenance.ClusterUpgradeCommand;
 import dev.quorate.cli.member.MemberAddCommand;
 import dev.quorate.cli.member.MemberCommand;
@@ -236,6 +237,7 @@ final class Commands {
                 new Verb("validate", ClusterValidateCommand::new),
                 new Verb("apply", ClusterApplyCommand::new),
                 new Verb("scale", ClusterScaleCommand::new),
+                new Verb("top", ClusterTopCommand::new),
                 new Verb("defrag", ClusterDefragCommand::new),
                 new Verb("loadtest", ClusterLoadTestCommand::new),
                 new Verb("upgrade", ClusterUpgradeCommand::new),

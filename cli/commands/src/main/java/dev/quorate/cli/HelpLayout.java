@@ -154,6 +154,7 @@ final class HelpLayout {
                     "--(no-bump|keep-history|etcd-prefix|all-fields|quiet-period)",
                     "(restore|kube) .* --(store|identity|output)",
                     "restore .* --etcd-version",
+                    "cluster top --(store|identity|encryption-config|(from-|to-)?revisions?)",
                     "revert --(store|identity|output|operation)",
                     "kube revert --(context|show-secrets|include-unknown)",
                     "kube diff --(before-delete|from-backup|to-backup|from-time|to-time|latest)",

@@ -55,7 +55,12 @@ class FullDatabaseIT {
     void defragRecoversFromFullQuotaOnceKeysAreDeleted() throws Exception {
         fill();
         assertThat(QUORATE.run("cluster", "status", "full").expect(4).err())
-                .contains("Next: quorate cluster defrag -c full\n");
+                .containsSubsequence(
+                        "Next: quorate cluster top -c full", "quorate cluster defrag -c full\n");
+        assertThat(QUORATE.succeed("cluster", "top", "-c", "full").out())
+                .contains("snapshot of one member")
+                .containsPattern("KEY\n.* key-\\d+\n")
+                .doesNotContain("xxx");
 
         etcdctl("del", "--prefix", "key-");
         QUORATE.run("cluster", "defrag", "-c", "full", "--yes")

@@ -70,6 +70,8 @@ class AdoptedMaintenanceIT {
 
             assertThat(run("cluster status prod").expect(4).err())
                     .contains("quorate cluster defrag -c prod");
+            assertThat(run("cluster top -c prod --live").expect(0).out())
+                    .containsPattern("PREFIX\n100% .* /large/\n");
             assertThat(run("cluster defrag -c prod --dry-run").expect(0).err())
                     .contains(
                             "the archive is behind",

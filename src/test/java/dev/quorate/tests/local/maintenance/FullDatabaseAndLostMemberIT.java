@@ -61,9 +61,13 @@ class FullDatabaseAndLostMemberIT {
         }
     }
 
+    /// Takes the first step that changes something.
     private void followFirstStep(String expected) {
         CommandRun status = quorate.run("cluster", "status", "prod", "-o", "json");
-        assertThat(RemedyJson.text(status.json().path("next")).lines()).first().isEqualTo(expected);
+        assertThat(RemedyJson.text(status.json().path("next")).lines())
+                .filteredOn(line -> !line.startsWith("quorate cluster top "))
+                .first()
+                .isEqualTo(expected);
         quorate.succeed((expected.substring("quorate ".length()) + " --yes").split(" "));
     }
 }

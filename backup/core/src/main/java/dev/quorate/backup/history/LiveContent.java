@@ -4,17 +4,12 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.DigestKey;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.host.local.ScratchDirectory;
-import dev.quorate.manager.observe.MemberView;
 
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,11 +49,7 @@ public interface LiveContent {
     /// snapshot does not fit.
     static Optional<Ready> prepare(Cluster cluster) throws InterruptedException {
         try {
-            MemberSnapshot.Request request =
-                    MemberSnapshot.request(
-                            cluster.etcd(),
-                            healthyMember(cluster),
-                            ScratchDirectory.at(cluster.state().scratch()));
+            MemberSnapshot.Request request = MemberSnapshot.request(cluster);
             var key = new DigestKey(cluster.pki().signer());
             return Optional.of(
                     new Ready(states -> download(request, states, key), request.bytes()));
@@ -79,16 +70,5 @@ public interface LiveContent {
                     .debug("cannot compare with member {}", request.member(), failed);
             return Map.of();
         }
-    }
-
-    /// Returns a healthy voter, preferably a follower, which has less to do.
-    private static Endpoint healthyMember(Cluster cluster)
-            throws IOException, InterruptedException {
-        var view = cluster.observeForStatus(Duration.ofSeconds(2));
-        return view.voters().stream()
-                .filter(MemberView::healthy)
-                .min(Comparator.comparing(member -> view.leader().equals(Optional.of(member))))
-                .orElseThrow(() -> new IOException("no member is healthy"))
-                .endpoint();
     }
 }

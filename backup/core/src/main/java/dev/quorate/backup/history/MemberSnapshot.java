@@ -3,10 +3,12 @@ package dev.quorate.backup.history;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.host.local.ScratchDirectory;
+import dev.quorate.manager.observe.MemberView;
 
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
@@ -14,6 +16,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.Optional;
 
 /// A temporary snapshot of one member, for comparing its content with the backups.
 ///
@@ -39,6 +43,29 @@ public final class MemberSnapshot implements Closeable {
     public static MemberSnapshot take(Etcd etcd, Endpoint member, ScratchDirectory scratch)
             throws EtcdException, IOException, InterruptedException {
         return request(etcd, member, scratch).download();
+    }
+
+    /// Downloads a snapshot of a healthy voter to the cluster's scratch directory.
+    public static MemberSnapshot take(Cluster cluster)
+            throws EtcdException, IOException, InterruptedException {
+        return request(cluster).download();
+    }
+
+    /// Prefers a follower, which has less to do.
+    static Request request(Cluster cluster)
+            throws EtcdException, IOException, InterruptedException {
+        var view = cluster.observeForStatus(Duration.ofSeconds(2));
+        Optional<MemberView> voter =
+                view.voters().stream()
+                        .filter(MemberView::healthy)
+                        .min(Comparator.comparing(each -> view.leader().equals(Optional.of(each))));
+        if (voter.isEmpty()) {
+            throw new EtcdException(EtcdException.Kind.OTHER, "no member is healthy");
+        }
+        return request(
+                cluster.etcd(),
+                voter.get().endpoint(),
+                ScratchDirectory.at(cluster.state().scratch()));
     }
 
     /// The first half of [#take]: checks that the member is up to date, and that its snapshot fits.

@@ -49,6 +49,16 @@ public record Timeline(List<LineageHistory> lineageHistories) {
                 .findFirst();
     }
 
+    /// Returns the newest part whose changes are available.
+    public Optional<TimelinePart> newest() {
+        if (lineageHistories.isEmpty()) {
+            return Optional.empty();
+        }
+        return lineageHistories.getLast().ranges().reversed().stream()
+                .filter(range -> !(range instanceof TimelinePart.Missing))
+                .findFirst();
+    }
+
     /// The earliest and latest possible time of a change.
     public record TimeBounds(Instant notBefore, Instant notAfter) {}
 

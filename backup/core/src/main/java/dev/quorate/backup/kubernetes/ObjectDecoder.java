@@ -53,7 +53,8 @@ public record ObjectDecoder(EncryptionConfig encryption, String prefix) {
     /// Decodes only the `kind`, and some fields of the `metadata`. This is many times faster than
     /// [#decode], because it skips the rest of the value. It does not notice a fault there.
     ///
-    /// @param fields such as `labels`
+    /// @param fields such as `labels`; an entry of `managedFields` may lack the list of what it
+    ///   owns
     public DecodedObject decodeMetadata(byte[] key, byte[] value, Set<String> fields)
             throws UnreadableValueException {
         return read(

@@ -41,6 +41,9 @@ final class ProtobufDecoder {
 
     private long tokens;
 
+    /// The `fieldsV1` of `managedFields` are often half of an object.
+    private boolean skipsOwnedFields;
+
     /// A message or a string within the value.
     private record Span(int offset, int length) {}
 
@@ -62,6 +65,7 @@ final class ProtobufDecoder {
     /// Decodes the kind and these fields of the metadata, which is field 1 of every kind.
     DecodedObject decodeMetadata(int start, Set<String> fields)
             throws IOException, UnreadableValueException {
+        skipsOwnedFields = true;
         Envelope envelope = envelope(start);
         var json = NODES.objectNode().put("kind", envelope.kind());
         ObjectNode metadata = json.putObject("metadata");
@@ -111,6 +115,8 @@ final class ProtobufDecoder {
             if (field == null) {
                 count(1);
                 unknownFields.add(pathTo("#" + number));
+                skip(in, tag);
+            } else if (skipsOwnedFields && field.type().equals("FieldsV1")) {
                 skip(in, tag);
             } else if (field.inlined()) {
                 requireWireType(field, tag);

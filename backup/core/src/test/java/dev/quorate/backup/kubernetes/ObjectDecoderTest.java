@@ -23,6 +23,7 @@ import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Map;
@@ -75,6 +76,13 @@ class ObjectDecoderTest {
 
         assertThat(decoded.json().path("spec")).hasToString("{\"replicas\":0}");
         assertThat(decoded.unknownFields()).containsExactly("spec.#99");
+    }
+
+    @Test
+    void findsTheFieldManagerOfABuiltInKind() throws Exception {
+        byte[] pod = Objects.requireNonNull(testdata().get("core.v1.Pod.pb"));
+
+        assertThat(LastFieldManager.of(PLAIN, KEY, pod, Instant.MIN)).isEqualTo("managerValue");
     }
 
     @Test

@@ -13,7 +13,6 @@ import dev.quorate.backup.inspect.MassDeletion;
 import dev.quorate.backup.inspect.MassDeletionDetector;
 import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.inspect.TimelinePart;
-import dev.quorate.backup.inspect.TimelinePart.Missing;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.spec.ClusterSpec;
 
@@ -51,7 +50,7 @@ public final class KeyHistoryService {
     public Optional<TimelinePart> read(
             HistoryQuery query, HistoryVisitor visitor, ProgressListener progress)
             throws IOException, InterruptedException {
-        return newest(search(query, visitor, progress));
+        return search(query, visitor, progress).newest();
     }
 
     /// Returns the last revision of each lineage that the running cluster has in its history; empty
@@ -93,7 +92,7 @@ public final class KeyHistoryService {
                 detector.found().stream().map(describe).toList(),
                 detector.omitted(),
                 detector.missing().stream().map(HistoryEntry::of).toList(),
-                newest(timeline),
+                timeline.newest(),
                 severalLineages,
                 detector.largestSeries()
                         .map(series -> new Series(describe.apply(series.all()), series.bursts())));
@@ -150,14 +149,5 @@ public final class KeyHistoryService {
             keys.read(query, visitor);
             return keys.timeline();
         }
-    }
-
-    private static Optional<TimelinePart> newest(Timeline timeline) {
-        return timeline.lineageHistories().stream()
-                .reduce((_, next) -> next)
-                .flatMap(last ->
-                        last.ranges().reversed().stream()
-                                .filter(range -> !(range instanceof Missing))
-                                .findFirst());
     }
 }

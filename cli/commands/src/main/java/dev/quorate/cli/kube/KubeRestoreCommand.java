@@ -6,6 +6,7 @@ import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.ConfirmOptions;
+import dev.quorate.cli.option.DecoderOptions;
 import dev.quorate.cli.option.DiskReserveOption;
 import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.IdentityOption;

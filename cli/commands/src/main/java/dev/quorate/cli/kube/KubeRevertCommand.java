@@ -11,6 +11,7 @@ import dev.quorate.app.revert.KubeRevertService;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.DecoderOptions;
 import dev.quorate.cli.option.DiskReserveOption;
 import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.IdentityOption;

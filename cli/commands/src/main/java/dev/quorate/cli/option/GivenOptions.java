@@ -5,6 +5,7 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 
 import java.lang.reflect.Member;
+import java.util.Optional;
 import java.util.Set;
 
 /// Refuses the options that a command has, but would ignore with its other arguments.
@@ -39,6 +40,19 @@ public record GivenOptions(CommandLine commandLine) {
                                 .formatted(option.shortestName()));
             }
         }
+    }
+
+    /// Returns the first given option that applies only to the history in a cluster's backups.
+    public Optional<String> forBackupHistory() {
+        for (OptionSpec option : commandLine.getParseResult().matchedOptions()) {
+            boolean ofRange =
+                    option.userObject() instanceof Member member
+                            && member.getDeclaringClass() == HistoryRangeOptions.class;
+            if (ofRange || (selectsBackups(option) && !option.longestName().equals("--cluster"))) {
+                return Optional.of(option.longestName());
+            }
+        }
+        return Optional.empty();
     }
 
     private static boolean selectsBackups(OptionSpec option) {

@@ -96,6 +96,8 @@ import dev.quorate.app.systemd.SavedCredentials;
 import dev.quorate.app.takeover.ManagerRecovery;
 import dev.quorate.app.takeover.ManagerTakeover;
 import dev.quorate.app.takeover.SigningKeyRotation;
+import dev.quorate.app.top.TopRequest;
+import dev.quorate.app.top.TopService;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.store.StoreOpener;
@@ -368,6 +370,10 @@ public final class Services {
 
     public KeyHistoryService keyHistory(TrustedHistory history) {
         return new KeyHistoryService(history);
+    }
+
+    public TopService top(TopRequest request) {
+        return new TopService(request);
     }
 
     public KubeDeletionService kubeDeletions(TrustedHistory history) {

@@ -147,8 +147,17 @@ public record OutageAdvice(ClusterSpec spec, ClusterView view) {
                 Remedy.check(
                         "start the members whose health is unknown, or make them reachable from"
                                 + " this machine");
-        return (view.partlyObserved() ? reach : Remedy.NONE)
+        return stopWriter(spec.name())
+                .then(view.partlyObserved() ? reach : Remedy.NONE)
                 .then(command(Subcommand.CLUSTER_DEFRAG));
+    }
+
+    /// Returns the first step for a database that fills up. It precedes a compaction, which
+    /// discards the evidence if there is no archive.
+    public static Remedy stopWriter(String cluster) {
+        return Subcommand.CLUSTER_TOP
+                .on(cluster)
+                .comment("shows who fills the database; stop that writer first");
     }
 
     /// Returns the steps for a CORRUPT alarm, which ignore the member that the alarm names

@@ -24,6 +24,12 @@ import java.util.List;
 
 /// Tests that etcd's alarms are explained and never cause a replacement.
 class AlarmDiagnosisTest {
+    private static final String STOP_WRITER_FIRST =
+            """
+            quorate cluster top -c c  # shows who fills the database; stop that writer first
+            quorate cluster defrag -c c\
+            """;
+
     private static final MemberId REMOVED = new MemberId(9);
 
     private static final String COMPARE_FIRST =
@@ -41,7 +47,7 @@ class AlarmDiagnosisTest {
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.NOSPACE);
         assertThat(refusal.problem()).contains("2 GiB", "no data is lost");
-        assertThat(refusal.remedy().text()).isEqualTo("quorate cluster defrag -c c");
+        assertThat(refusal.remedy().text()).isEqualTo(STOP_WRITER_FIRST);
     }
 
     @Test
@@ -109,7 +115,7 @@ class AlarmDiagnosisTest {
             assertThat(refusal.remedy().text())
                     .isEqualTo(
                             alarm.equals("NOSPACE")
-                                    ? "quorate cluster defrag -c c"
+                                    ? STOP_WRITER_FIRST
                                     : COMPARE_FIRST.formatted(3));
         }
     }

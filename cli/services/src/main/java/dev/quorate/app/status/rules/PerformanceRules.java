@@ -11,6 +11,7 @@ import dev.quorate.app.status.model.Performance;
 import dev.quorate.app.status.model.Slowdown;
 import dev.quorate.app.status.model.Slowdown.Figure;
 import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.plan.OutageAdvice;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -211,9 +212,11 @@ final class PerformanceRules {
         return Optional.of(
                 Condition.of(Reason.QUOTA_FILLING, message)
                         .withRemedy(
-                                Remedy.check(
-                                        "delete unneeded keys, compact more often, or raise the"
-                                                + " quota")));
+                                OutageAdvice.stopWriter(facts.spec().name())
+                                        .then(
+                                                Remedy.check(
+                                                        "delete unneeded keys, compact more often,"
+                                                                + " or raise the quota"))));
     }
 
     private static String source(Performance.Growth growth) {

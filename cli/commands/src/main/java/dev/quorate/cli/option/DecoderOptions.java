@@ -1,4 +1,4 @@
-package dev.quorate.cli.kube;
+package dev.quorate.cli.option;
 
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.kubernetes.EncryptionConfig;
@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// The options that describe how the API server stores objects.
-final class DecoderOptions {
+public final class DecoderOptions {
     @Option(
             names = "--encryption-config",
             paramLabel = "FILE",
@@ -34,12 +34,12 @@ final class DecoderOptions {
 
     private @Nullable EncryptionConfig given;
 
-    ObjectDecoder decoder() throws IOException {
+    public ObjectDecoder decoder() throws IOException {
         return new ObjectDecoder(given(), prefix);
     }
 
     /// Returns a decoder that also has the keys of the cluster's saved control plane files.
-    ObjectDecoder decoder(BackupScope scope) throws IOException {
+    public ObjectDecoder decoder(BackupScope scope) throws IOException {
         return new ObjectDecoder(given().withSaved(scope.savedFiles(), scope.identities()), prefix);
     }
 
@@ -52,7 +52,7 @@ final class DecoderOptions {
     }
 
     /// Returns the options that were given as command-line arguments.
-    List<String> arguments() {
+    public List<String> arguments() {
         var arguments = new ArrayList<String>();
         if (file != null) {
             arguments.addAll(List.of("--encryption-config", file.toString()));
