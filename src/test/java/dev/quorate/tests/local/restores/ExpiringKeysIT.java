@@ -68,9 +68,7 @@ class ExpiringKeysIT {
         run("backup now -c prod").expect(0);
         String restore = "restore run -c prod --before-delete /data --in-place --confirm prod";
         var killed = quorate.start(restore.split(" "));
-        assertThat(
-                        killed.awaitCondition(
-                                () -> cluster.hasCompletedStep("StartMember", "prod-2")))
+        assertThat(killed.awaitCondition(() -> cluster.hasCompletedStep("StartMember", "prod-2")))
                 .as(killed.errors())
                 .isTrue();
         killed.kill();
