@@ -56,7 +56,8 @@ public record RemedyRenderer(
         /// @param added the option and its values
         boolean offers(List<String> added);
 
-        boolean onTerminal();
+        /// Returns false if the next command inherits the variables of this one.
+        boolean repeatsVariables();
 
         /// Returns the cluster that the command creates or acts on, if it was named.
         Optional<String> changedCluster();
@@ -156,10 +157,9 @@ public record RemedyRenderer(
         return step.withCluster(running.get().changedCluster());
     }
 
-    /// A script sets its variables itself. A person may have put them before only one command.
     private RemedyStep forAnotherShell(RemedyStep step) {
-        boolean inScript = running.isPresent() && !running.get().onTerminal();
-        if (inScript || !step.text().startsWith("quorate ")) {
+        boolean inherited = running.isPresent() && !running.get().repeatsVariables();
+        if (inherited || !step.text().startsWith("quorate ")) {
             return step;
         }
         return step.withText(assignments() + step.text());

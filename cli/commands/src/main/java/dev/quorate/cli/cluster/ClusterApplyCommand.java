@@ -49,10 +49,10 @@ import java.util.Optional;
                     + " the backup and connection settings."
         },
         footer = {
-            "  quorate cluster apply -c prod -f prod.yaml",
+            "  quorate cluster apply -c prod",
+            "  quorate cluster apply -f prod.yaml",
             "  quorate cluster apply -f prod.yaml --dry-run --exit-code",
-            "  quorate cluster apply -c prod --recovery-kit prod.kit",
-            "  quorate cluster apply -c prod"
+            "  quorate cluster apply -c prod --recovery-kit prod.kit"
         })
 @OverrideOptions.Checks({SafetyCheck.PREFLIGHT, SafetyCheck.LOST_KIT})
 public final class ClusterApplyCommand extends ChangeCommand {

@@ -159,8 +159,8 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
     }
 
     @Override
-    public boolean onTerminal() {
-        return environment.terminal();
+    public boolean repeatsVariables() {
+        return environment.repeatsVariables();
     }
 
     @Override

@@ -15,10 +15,21 @@ import java.util.Optional;
 ///
 /// @param terminal whether the command runs on an interactive terminal
 /// @param input the source of answers to prompts
+/// @param repeatsVariables whether suggested commands begin with the variables that select the
+///   state. A script exports them, but a person may have put them before only one command.
 public record Environment(
-        Map<String, String> variables, boolean terminal, BufferedReader input, Ports ports) {
+        Map<String, String> variables,
+        boolean terminal,
+        BufferedReader input,
+        Ports ports,
+        boolean repeatsVariables) {
     public Environment {
         variables = Map.copyOf(variables);
+    }
+
+    public Environment(
+            Map<String, String> variables, boolean terminal, BufferedReader input, Ports ports) {
+        this(variables, terminal, input, ports, /* repeatsVariables= */ false);
     }
 
     /// Creates an environment with the real ports.
@@ -31,11 +42,14 @@ public record Environment(
     }
 
     public static Environment ofProcess() {
+        boolean terminal =
+                Optional.ofNullable(System.console()).map(Console::isTerminal).orElse(false);
         return new Environment(
                 System.getenv(),
-                Optional.ofNullable(System.console()).map(Console::isTerminal).orElse(false),
+                terminal,
                 new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)),
-                InstantSource.system());
+                Ports.system(System.getenv(), InstantSource.system()),
+                /* repeatsVariables= */ terminal);
     }
 
     public InstantSource clock() {

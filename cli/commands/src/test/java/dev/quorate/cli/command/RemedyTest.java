@@ -166,10 +166,11 @@ class RemedyTest {
     @Test
     void commandsOnATerminalNameAnotherStateDirectory() {
         Environment piped = shell.environment();
-        var onTerminal = new Environment(piped.variables(), true, piped.input(), piped.clock());
+        var onTerminal =
+                new Environment(piped.variables(), true, piped.input(), piped.ports(), true);
 
-        assertThat(Shell.run(onTerminal, "cluster", "list").err())
-                .contains("QUORATE_HOME=" + shell.stateRoot() + " quorate cluster create");
+        assertThat(Shell.run(onTerminal, "cluster", "status", "-c", "nowhere").err())
+                .contains("QUORATE_HOME=" + shell.stateRoot() + " quorate cluster ");
     }
 
     @ParameterizedTest
