@@ -281,7 +281,7 @@ tests:
           - exp_labels: {cluster: bad, member: m1, severity: warning}
             exp_annotations:
               summary: "The database of m1 is above 85% of its quota. etcd rejects writes at 100%."
-              description: "Run: quorate cluster status -c bad"
+              description: "Run: quorate cluster top -c bad  # then stop the writer"
               docs: "conditions.md#database-size"
   - name: QuorateCertificateExpiring
     interval: 1m

@@ -144,7 +144,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The database of {{ $labels.member }} is above 85% of its quota. etcd rejects writes at 100%."
-          description: "Run: quorate cluster status -c {{ $labels.cluster }}"
+          description: "Run: quorate cluster top -c {{ $labels.cluster }}  # then stop the writer"
           docs: "conditions.md#database-size"
       - alert: QuorateCertificateExpiring
         expr: quorate_cert_expiry_timestamp_seconds - time() < 14 * 86400

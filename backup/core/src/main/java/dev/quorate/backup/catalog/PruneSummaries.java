@@ -93,20 +93,26 @@ public record PruneSummaries(BackupStore store, RepositoryLayout layout) {
             Instant newestDeleted = PrunedBackups.read(store, layout, lineage, trusted).takenAt();
             if (newestDeleted.isAfter(Instant.EPOCH)) {
                 limits.add(newestDeleted);
+            } else if (store.find(layout.pruned(lineage)).isPresent()) {
+                return Optional.empty();
             }
         }
         if (limits.isEmpty()) {
             // A copy lacks its source's record of deleted backups, so any trace of a prune counts.
             limits.add(taken.getFirst().id().takenAt());
             gaps.stream().filter(Gap::intended).map(Gap::recordedAt).forEach(limits::add);
-            lastSummaryUpload().ifPresent(limits::add);
+            uploads(layout.summaries()).stream()
+                    .max(Comparator.naturalOrder())
+                    .ifPresent(limits::add);
         }
+        // A copy never had the backups that its source had deleted before the copy began.
+        uploads(layout.lineages()).stream().min(Comparator.naturalOrder()).ifPresent(limits::add);
         return Optional.of(Collections.max(limits));
     }
 
-    private Optional<Instant> lastSummaryUpload() throws IOException {
-        try (var objects = layout.list(store, layout.summaries())) {
-            return objects.map(StoredObject::modified).max(Comparator.naturalOrder());
+    private List<Instant> uploads(String folder) throws IOException {
+        try (var objects = layout.list(store, folder)) {
+            return objects.map(StoredObject::modified).toList();
         }
     }
 }

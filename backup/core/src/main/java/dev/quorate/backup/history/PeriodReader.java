@@ -4,7 +4,6 @@ import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
 
-import dev.quorate.Problem;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.DrillRecord;
@@ -238,8 +237,8 @@ public final class PeriodReader {
         return new PeriodReport.Drill(
                 drill.at(),
                 drill.revision(),
-                drill.passed() ? Optional.of(drill.phases().total()) : Optional.empty(),
-                drill.problem().map(Problem::text));
+                drill.passed(),
+                drill.passed() ? Optional.of(drill.phases().total()) : Optional.empty());
     }
 
     /// Returns the trusted records that have their proper names, and counts the others.

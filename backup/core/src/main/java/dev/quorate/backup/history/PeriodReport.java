@@ -64,12 +64,11 @@ public record PeriodReport(
             Instant detectedAt,
             boolean accepted) {}
 
+    /// A drill without the cause of its failure, which may name keys.
+    ///
     /// @param recoverySeconds empty if the drill failed
     public record Drill(
-            Instant at,
-            long revision,
-            Optional<Duration> recoverySeconds,
-            Optional<String> problem) {}
+            Instant at, long revision, boolean passed, Optional<Duration> recoverySeconds) {}
 
     public record Prune(Instant at, String store, int backups, int segments) {}
 
@@ -78,7 +77,7 @@ public record PeriodReport(
     }
 
     public long failedDrills() {
-        return drills.stream().filter(drill -> drill.problem().isPresent()).count();
+        return drills.stream().filter(drill -> !drill.passed()).count();
     }
 
     /// Returns whether anything in the period is wrong or unknown.

@@ -37,12 +37,13 @@ public final class RetentionHolds {
     /// Exempts a backup from retention until it is released, and keeps its name. This is
     /// idempotent.
     ///
-    /// @param reason a note for other operators
+    /// @param reason a note for other operators; empty to keep the earlier one
     /// @throws OperatorException [Failure#NOT_FOUND] if the backup was deleted after it was listed
     public void hold(Manifest manifest, String reason, SigningKey key)
             throws IOException, InterruptedException {
-        Optional<String> name = read(manifest, key.verifyingKey()).name();
-        hold(manifest, new HoldTerms(name, reason, Optional.empty()), key);
+        RetentionHold earlier = read(manifest, key.verifyingKey());
+        String kept = reason.isEmpty() ? earlier.terms().map(HoldTerms::reason).orElse("") : reason;
+        hold(manifest, new HoldTerms(earlier.name(), kept, Optional.empty()), key);
     }
 
     /// Holds a backup on these terms, in place of any earlier ones.

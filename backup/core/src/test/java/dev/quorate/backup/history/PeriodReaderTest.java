@@ -15,6 +15,7 @@ import dev.quorate.TransferListener;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.DrillRecords;
 import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.PruneSummary;
 import dev.quorate.backup.catalog.RecordIndex;
@@ -35,6 +36,7 @@ import dev.quorate.backup.verify.HighWatermark;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.host.local.ScratchDirectory;
+import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.junit.jupiter.api.AfterEach;
@@ -44,6 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -161,6 +164,41 @@ class PeriodReaderTest {
     }
 
     @Test
+    void daysBeforeTheFirstUploadToACopyStayUnknownAfterItsPrunes() throws Exception {
+        var lineage =
+                new LineageManifest(
+                        LINEAGE,
+                        new Incarnation("a"),
+                        LINEAGE.clusterId(),
+                        Optional.empty(),
+                        noon(1));
+        stored.backups.openLineage(lineage, stored.key);
+        Path record =
+                root.resolve("store")
+                        .resolve(new RepositoryLayout(CLUSTER).lineage(LINEAGE).text());
+        Files.setLastModifiedTime(record, FileTime.from(noon(5)));
+        backUpOn(1, 3, 5);
+        pruneOn(5);
+        backUpOn(7, 8);
+        pruneOn(8);
+
+        assertThat(days(report(1, 7)))
+                .containsExactly(
+                        BACKED_UP, UNKNOWN, BACKED_UP, UNKNOWN, BACKED_UP, NO_BACKUP, BACKED_UP);
+    }
+
+    @Test
+    void damagedRecordOfDeletedBackupsLeavesDaysUnknown() throws Exception {
+        backUpOn(1, 3);
+        Path record =
+                root.resolve("store").resolve(new RepositoryLayout(CLUSTER).pruned(LINEAGE).text());
+        Files.createDirectories(record.getParent());
+        Files.writeString(record, "damaged");
+
+        assertThat(days(report(1, 3))).containsExactly(BACKED_UP, UNKNOWN, BACKED_UP);
+    }
+
+    @Test
     void summaryOfAnotherKeyIsNoEvidence() throws Exception {
         backUpOn(1, 3, 4, 5);
         pruneOn(5);
@@ -257,9 +295,8 @@ class PeriodReaderTest {
         assertThat(report(2, 3).drills())
                 .containsExactly(
                         new PeriodReport.Drill(
-                                noon(2), 142, Optional.of(Duration.ofSeconds(5)), Optional.empty()),
-                        new PeriodReport.Drill(
-                                noon(3), 142, Optional.empty(), Optional.of("etcd exited")));
+                                noon(2), 142, true, Optional.of(Duration.ofSeconds(5))),
+                        new PeriodReport.Drill(noon(3), 142, false, Optional.empty()));
         assertThat(report(2, 2).hasFindings()).isFalse();
         assertThat(report(2, 3).hasFindings()).isTrue();
     }

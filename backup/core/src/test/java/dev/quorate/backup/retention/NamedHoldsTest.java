@@ -159,6 +159,16 @@ class NamedHoldsTest {
                 .contains(new HoldTerms(Optional.of("first"), "audit", Optional.empty()));
     }
 
+    @Test
+    void holdingAgainWithoutAReasonKeepsTheEarlierOne() throws Exception {
+        stored.backups.holds().hold(first, "audit", stored.key);
+
+        stored.backups.holds().hold(first, "", stored.key);
+
+        assertThat(stored.catalog().find("first").hold().terms())
+                .contains(new HoldTerms(Optional.of("first"), "audit", Optional.empty()));
+    }
+
     /// `hold.json` as 0.2.0 reads and writes it.
     @Versioned(format = 1)
     public record EarlierHold(

@@ -117,13 +117,13 @@ final class ReportMarkdown {
             row(
                     Text.time(drill.at()),
                     drill.revision(),
-                    drill.problem().map(problem -> "FAILED: " + problem).orElse("passed"),
+                    drill.passed() ? "passed" : "FAILED",
                     drill.recoverySeconds().map(Text::seconds).orElse("-"));
         }
     }
 
     private void prunes(List<PeriodReport.Prune> prunes) {
-        section("Prunes", prunes, "Started", "Store", "Backups", "Segments");
+        section("Prunes", prunes, "Started", "Store", "Backups to delete", "Segments to delete");
         for (var prune : prunes) {
             row(Text.time(prune.at()), prune.store(), prune.backups(), prune.segments());
         }

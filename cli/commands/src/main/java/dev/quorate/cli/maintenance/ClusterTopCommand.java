@@ -1,6 +1,7 @@
 package dev.quorate.cli.maintenance;
 
 import dev.quorate.OperatorException;
+import dev.quorate.app.Errors;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.TrustedHistory;
 import dev.quorate.app.top.Ranking;
@@ -129,6 +130,8 @@ public final class ClusterTopCommand extends BaseCommand {
             cause = lag.get();
         } catch (OperatorException unreadable) {
             cause = unreadable.problem();
+        } catch (IOException unreadable) {
+            cause = Errors.toOperatorException(unreadable).problem();
         }
         terminal().note("Reading a member instead of the archive: " + cause);
         return Optional.empty();

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -66,7 +67,8 @@ public final class SpecDiff {
 
     /// A field that differs.
     ///
-    /// @param field the path below `spec`, such as `backup.retention.keep` or `hosts[h1].zone`
+    /// @param field the path below `spec`, such as `backup.retention.keep` or `hosts[h1].zone`, or
+    ///   a label such as `metadata.labels.team`
     /// @param before empty if the field is added
     /// @param after empty if the field is removed
     /// @param weakens whether the cluster or its backups are less protected afterwards
@@ -203,13 +205,15 @@ public final class SpecDiff {
                 true);
     }
 
-    /// Returns whether the policies differ in more than the address of the primary store.
+    /// Returns whether the policies differ in more than the labels and the primary store's address.
     public static boolean policiesDiffer(ClusterSpec first, ClusterSpec second) {
-        return !withoutStore(first).policies().equals(withoutStore(second).policies());
+        return !protection(first).equals(protection(second));
     }
 
-    private static ClusterSpec withoutStore(ClusterSpec spec) {
-        return spec.withStores(Optional.empty(), spec.backup().secondary());
+    private static ClusterSpec.Policies protection(ClusterSpec spec) {
+        return spec.withStores(Optional.empty(), spec.backup().secondary())
+                .policies()
+                .withLabels(Map.of());
     }
 
     /// Returns each field of a spec's retention as a weakening of an unknown value.
@@ -257,6 +261,8 @@ public final class SpecDiff {
 
     private static Map<String, String> fields(ClusterSpec spec, ClusterSpec other) {
         Map<String, String> result = fields(SpecWriter.yaml(spec));
+        new TreeMap<>(spec.policies().labels())
+                .forEach((name, value) -> result.put("metadata.labels." + name, value));
         for (var host : spec.accessibleHosts()) {
             if (other.accessibleHosts().stream()
                     .noneMatch(same -> same.name().equals(host.name()))) {

@@ -9,6 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.file.Path;
+import java.util.Optional;
 
 class SpecDiffTest {
     private static final String KEY =
@@ -38,6 +39,22 @@ class SpecDiffTest {
         assertThat(SpecDiff.newReaders(before, after))
                 .extracting(SpecDiff.Change::field)
                 .containsExactly("backup.secondary.azure.endpoint");
+    }
+
+    @Test
+    void labelOfAnAdoptedClusterIsAChangeThatWeakensNothing() {
+        String text =
+                "{apiVersion: quorate.dev/v1, kind: EtcdCluster, metadata: {name: prod, labels:"
+                        + " {team: %s}}, spec: {external: {endpoints: ['http://192.0.2.1:2379']}}}";
+        var reader = new SpecReader(Path.of("/store"));
+        ClusterSpec before = reader.read("", text.formatted("a"), SpecOrigin.USER).orThrow();
+        ClusterSpec after = reader.read("", text.formatted("b"), SpecOrigin.USER).orThrow();
+
+        assertThat(SpecDiff.between(before, after))
+                .containsExactly(
+                        new SpecDiff.Change(
+                                "metadata.labels.team", Optional.of("a"), Optional.of("b"), false));
+        assertThat(SpecDiff.policiesDiffer(before, after)).isFalse();
     }
 
     @Test
