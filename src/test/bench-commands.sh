@@ -221,6 +221,7 @@ part_read() {
     row "kube diff, everything" "$both" 10 kube diff --from-revision "$first" "${identity[@]}"
     row "kube history" "$both" 3 kube history "${object[@]}" "${identity[@]}"
     row "kube deleted" "$both" 4 kube deleted --since "$began" "${identity[@]}"
+    row "cluster top" "$archive" 10 cluster top --since "$began" "${identity[@]}"
 }
 
 part_restore() {

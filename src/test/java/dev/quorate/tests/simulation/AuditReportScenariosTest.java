@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
 import java.io.IOException;
+import java.util.List;
 
 /// Tests `backup report` on the command line.
 @Tag("simulation")
@@ -36,6 +37,20 @@ class AuditReportScenariosTest {
                             "| Days unknown | 90 |",
                             "| UNKNOWN: no records | - | - | - |");
             story.run("backup verify --all" + story.day.identity()).expect(0);
+        });
+    }
+
+    @Test
+    void includesAClusterThatWasDestroyedInThePeriod() throws IOException {
+        Story.play(story -> {
+            story.backUp();
+            story.run("cluster destroy --confirm prod").expect(0);
+
+            JsonNode all =
+                    story.day
+                            .run(List.of("backup", "report", "--since", "0d", "-o", "json"))
+                            .json();
+            assertThat(all.at("/items/0/backups/taken").asInt()).isPositive();
         });
     }
 

@@ -50,7 +50,7 @@ class NamedBackupScenariosTest {
 
             story.run("backup hold pre-upgrade").expect(0);
             assertThat(story.run("backup show pre-upgrade --manifest").expect(0).out())
-                    .contains("Held       until released");
+                    .contains("Held       until its release");
         });
     }
 

@@ -37,13 +37,14 @@ class PublicContractTest {
 
     /// A command counts as a change unless it is listed here.
     private static final String READ_ONLY =
-            "status|.* (status|list|show|history|logs?)|cluster (env|endpoints)|restore"
-                    + " plan|snapshot verify|kube (get|diff|deleted)|doctor|completion|version";
+            "status|.* (status|list|show|history|logs?)|cluster (env|endpoints|top|validate)|backup"
+                    + " report|restore plan|snapshot verify|kube"
+                    + " (get|diff|deleted)|doctor|completion|version";
 
     /// The commands that work on a file, an operation, this machine or all clusters.
     private static final String WITHOUT_CLUSTER =
-            "(snapshot|daemon|state|ops) .*|(cluster|etcd) list|certs signing-key|dr"
-                    + " rescue|ui|demo|completion|version";
+            "(snapshot|daemon|state|ops) .*|(cluster|etcd) list|cluster validate|certs"
+                    + " signing-key|dr rescue|ui|demo|completion|version";
 
     @TempDir Path directory;
 
@@ -147,7 +148,7 @@ class PublicContractTest {
 
     @Test
     void everyClusterCommandWithoutAnotherArgumentTakesTheShorthand() {
-        Set<String> others = Set.of("list", "scale", "upgrade");
+        Set<String> others = Set.of("list", "scale", "upgrade", "validate");
         for (CommandSpec command : COMMANDS) {
             boolean expected =
                     name(command).equals("status")

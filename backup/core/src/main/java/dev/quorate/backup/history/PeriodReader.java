@@ -21,6 +21,7 @@ import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.history.PeriodReport.Counts;
 import dev.quorate.backup.history.PeriodReport.Day;
 import dev.quorate.backup.history.PeriodReport.DayStatus;
+import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoredObject;
@@ -84,8 +85,10 @@ public final class PeriodReader {
 
     /// @param history all branches. It is read before the summaries, so that a concurrent prune
     ///   hides no backup.
+    /// @param lost the revisions whose objects are missing without a record
     /// @param address names the store in the report
-    public PeriodReport read(StoredHistory history, String address) throws IOException {
+    public PeriodReport read(StoredHistory history, List<MissingRange> lost, String address)
+            throws IOException {
         Catalog catalog = history.backups();
         List<PruneSummary> summaries = readSummaries();
         for (PruneSummary summary : summaries) {
@@ -106,7 +109,7 @@ public final class PeriodReader {
                 trusted.fingerprint(),
                 days.stream().map(Day::backups).reduce(Counts.NONE, Counts::plus),
                 days,
-                losses(history),
+                losses(history, lost),
                 drills,
                 prunes(summaries),
                 ignored.get());
@@ -169,9 +172,21 @@ public final class PeriodReader {
         return date.atStartOfDay(ZoneOffset.UTC).toInstant();
     }
 
-    private List<PeriodReport.Loss> losses(StoredHistory history) {
+    private List<PeriodReport.Loss> losses(StoredHistory history, List<MissingRange> lost) {
         var gaps = new LinkedHashSet<>(history.log().gaps());
         gaps.addAll(history.openGaps(period.now()));
+        for (MissingRange range : lost) {
+            if (gaps.stream().noneMatch(gap -> covers(gap, range))) {
+                String reason = String.join("; ", range.reasons());
+                gaps.add(
+                        Gap.ofLoss(
+                                range.lineage(),
+                                range.first(),
+                                range.last(),
+                                reason,
+                                period.now()));
+            }
+        }
         return gaps.stream()
                 .filter(gap -> !gap.intended() && mayBeInPeriod(gap))
                 .sorted(Comparator.comparing(Gap::recordedAt))
@@ -184,6 +199,12 @@ public final class PeriodReader {
                                 gap.recordedAt(),
                                 gap.accepted()))
                 .toList();
+    }
+
+    private static boolean covers(Gap gap, MissingRange range) {
+        return gap.lineage().equals(range.lineage())
+                && gap.first() <= range.first()
+                && gap.last() >= range.last();
     }
 
     /// A gap has no time of its own, and may be detected much later. It is known to follow the

@@ -56,6 +56,14 @@ public final class RepositoryCheck {
     private final ScratchDirectory scratch;
     private final TransferListener listener;
 
+    /// Returns the revisions whose objects the listing shows to be missing or unusable.
+    public static List<MissingRange> unrecordedLosses(StoredHistory history) {
+        Catalog catalog = history.backups().assumingComplete();
+        RecoveryWindow window = RecoveryWindow.of(catalog, history.log());
+        return new CompletenessCheck(catalog, history.log(), window, LocalState.NONE)
+                .problems().stream().flatMap(problem -> problem.affected().stream()).toList();
+    }
+
     /// The local state that the check uses in addition to the store.
     ///
     /// @param watermark the data that the store must contain; see [HighWatermark]

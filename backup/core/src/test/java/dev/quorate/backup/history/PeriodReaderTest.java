@@ -27,12 +27,14 @@ import dev.quorate.backup.log.segment.StoredCluster;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.EncryptionGate;
 import dev.quorate.backup.repository.EndorsementScan;
+import dev.quorate.backup.repository.GoldenBackup;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.retention.Pruner;
 import dev.quorate.backup.retention.RetentionPolicy;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.verify.HighWatermark;
+import dev.quorate.backup.verify.RepositoryCheck;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.host.local.ScratchDirectory;
@@ -100,8 +102,9 @@ class PeriodReaderTest {
         var period =
                 new PeriodReader.Period(
                         LocalDate.of(2026, 3, first), LocalDate.of(2026, 3, last), noon(20));
+        StoredHistory history = StoredHistory.read(repository, repository.log(key), key);
         return new PeriodReader(store, CLUSTER, key, period)
-                .read(StoredHistory.read(repository, repository.log(key), key), "store");
+                .read(history, RepositoryCheck.unrecordedLosses(history), "store");
     }
 
     private static List<PeriodReport.DayStatus> days(PeriodReport report) {
@@ -196,6 +199,17 @@ class PeriodReaderTest {
         Files.writeString(record, "damaged");
 
         assertThat(days(report(1, 3))).containsExactly(BACKED_UP, UNKNOWN, BACKED_UP);
+    }
+
+    @Test
+    void listsTheRevisionsThatADeletedSnapshotHasTakenWithIt() throws Exception {
+        stored.segments(stored.start(40), 4);
+        GoldenBackup.publish(
+                stored.store, GoldenBackup.unpack("3.6.16-compacted", root), noon(19), stored.key);
+
+        assertThat(report(19, 20).gaps())
+                .extracting(PeriodReport.Loss::reason)
+                .containsExactly("the base snapshot is missing");
     }
 
     @Test

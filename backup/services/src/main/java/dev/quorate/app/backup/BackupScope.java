@@ -24,6 +24,7 @@ import dev.quorate.backup.repository.Successions;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.backup.verify.HighWatermark;
+import dev.quorate.backup.verify.RepositoryCheck;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.claim.ClaimState;
 import dev.quorate.manager.claim.model.FencingToken;
@@ -361,7 +362,8 @@ public sealed class BackupScope implements AutoCloseable {
     /// Reports a period from the records that the trusted key has signed.
     public PeriodReport report(PeriodReader.Period period) throws IOException {
         var reader = new PeriodReader(store, name(), requireTrust(), period);
-        return reader.read(allBranches(), address.toString());
+        StoredHistory history = allBranches();
+        return reader.read(history, RepositoryCheck.unrecordedLosses(history), address.toString());
     }
 
     /// Returns the branches, including those that no daemon has recorded yet.

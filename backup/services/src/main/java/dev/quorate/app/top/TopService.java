@@ -27,7 +27,7 @@ public final class TopService {
     private static final Duration DEFAULT_PERIOD = Duration.ofHours(1);
 
     /// A busy cluster is always a few seconds ahead of a healthy archive.
-    private static final Duration LAG_MAX = Duration.ofMinutes(5);
+    private static final Duration LAG_MAX = Duration.ofSeconds(30);
 
     private final TopRequest request;
 
@@ -85,10 +85,27 @@ public final class TopService {
             }
             Optional<String> lag = lag(history, keys);
             if (lag.isEmpty()) {
-                progress.note("Later writes are not counted: " + end(newest));
+                laterWrites(history, newest).ifPresent(progress::note);
             }
             return reader.report(lag.stream().toList());
         }
+    }
+
+    private static Optional<String> laterWrites(
+            TrustedHistory history, Optional<TimelinePart> newest)
+            throws IOException, InterruptedException {
+        Optional<LiveRevision> running = history.cluster().revision();
+        if (running.isEmpty()) {
+            return Optional.of("Later writes are not counted: " + end(newest));
+        }
+        long later = running.get().revision() - newest.map(TimelinePart::last).orElse(1L);
+        if (later <= 0) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "Not counted: %s after revision %d, where the archive ends; --live includes them"
+                        .formatted(
+                                Text.count(later, "revision"), running.get().revision() - later));
     }
 
     /// A full database accepts no puts, so the hour before now may lack those that filled it.

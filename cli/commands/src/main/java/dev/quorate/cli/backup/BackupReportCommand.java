@@ -29,8 +29,9 @@ import java.util.regex.Pattern;
         description = {
             "Report the backups, gaps, drills and prunes of a period, for an audit",
             "Prints Markdown, or JSON with -o json. Pruned backups count too. If no cluster is"
-                    + " selected, reports all clusters in --store or in the state directory. Exits"
-                    + " with 3 if anything in the period is wrong or unknown."
+                + " selected, reports all clusters in --store or in the state directory. Exits with"
+                + " 3 if anything in the period is wrong or unknown. It reads no data; `backup"
+                + " verify` does."
         },
         footer = {
             "  quorate backup report --since 90d",
@@ -76,7 +77,10 @@ public final class BackupReportCommand extends RepositoryCommand {
         } else {
             for (String name : names) {
                 try {
-                    reports.add(read(name, period));
+                    PeriodReport report = read(name, period);
+                    if (report.backups().taken() > 0 || !isDestroyed(name)) {
+                        reports.add(report);
+                    }
                 } catch (OperatorException | IOException failed) {
                     OperatorException failure = Errors.toOperatorException(failed);
                     unknown.add(new Unknown(name, failure.problem()));
@@ -99,11 +103,16 @@ public final class BackupReportCommand extends RepositoryCommand {
     private List<String> allClusters() throws IOException {
         var address = store.address(spec.commandLine());
         if (address.isEmpty()) {
-            return clusters().names();
+            return clusters().managerState().clusters();
         }
         return StoredCluster.in(services().stores(), address.get()).stream()
                 .map(StoredCluster::name)
                 .toList();
+    }
+
+    /// A destroyed cluster belongs in the report only for a period in which it had backups.
+    private boolean isDestroyed(String name) throws IOException {
+        return store.address(spec.commandLine()).isEmpty() && !clusters().names().contains(name);
     }
 
     private PeriodReport read(@Nullable String name, PeriodReader.Period period)

@@ -85,7 +85,7 @@ public final class BackupView {
     }
 
     private static String end(HoldTerms hold) {
-        return hold.expiresAt().map(Text::time).orElse("released");
+        return hold.expiresAt().map(Text::time).orElse("its release");
     }
 
     private static List<String> holdLines(BackupInfo backup) {

@@ -46,7 +46,7 @@ final class ReportMarkdown {
         row("Days with a backup", report.count(DayStatus.BACKED_UP) + "/" + report.days().size());
         row("Days without a backup", report.count(DayStatus.NO_BACKUP));
         row("Days unknown", report.count(DayStatus.UNKNOWN));
-        row("Gaps on record", report.gaps().size());
+        row("Gaps", report.gaps().size());
         row("Drills passed", report.drills().size() - report.failedDrills());
         row("Drills failed", report.failedDrills());
         if (report.ignoredObjects() > 0) {

@@ -23,7 +23,7 @@ import java.nio.file.Path;
         },
         footer = {
             "  quorate cluster validate -f prod.yaml",
-            "  quorate cluster validate -f - <prod.yaml"
+            "  git show main:prod.yaml | quorate cluster validate -f -"
         })
 public final class ClusterValidateCommand extends BaseCommand {
     @Option(

@@ -12,7 +12,7 @@ import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.DecoderOptions;
 import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.HistoryRangeOptions;
@@ -67,7 +67,7 @@ public final class ClusterTopCommand extends BaseCommand {
                     "Rank the revisions since the last compaction, from a snapshot of one member.")
     private boolean live;
 
-    @Mixin private ClusterOption cluster;
+    @Mixin private ClusterArgument cluster;
     @Mixin private HistoryRangeOptions range;
     @Mixin private DecoderOptions storage;
     @Mixin private StoreOptions store;
@@ -105,7 +105,7 @@ public final class ClusterTopCommand extends BaseCommand {
             }
         }
         TopService ofMember = service(storage.decoder());
-        try (Cluster running = clusters().open(cluster.name)) {
+        try (Cluster running = clusters().open(cluster.name())) {
             if (!live && running.spec().backup().archive().isPresent()) {
                 Optional<TopReport> archived = readCurrentArchive();
                 if (archived.isPresent()) {
@@ -142,7 +142,7 @@ public final class ClusterTopCommand extends BaseCommand {
         BackupScope scope =
                 trust.open(
                                 services().repositories(),
-                                cluster.name,
+                                cluster.name(),
                                 store.choice(spec.commandLine()))
                         .choosing(history.choice())
                         .withIdentities(identities);

@@ -228,7 +228,8 @@ class ClusterStatusCommandTest {
                         "certs",
                         "operation",
                         "automation",
-                        "next");
+                        "next",
+                        "statements");
         assertThat(status.path("conditions").path(0).propertyNames())
                 .containsExactly(
                         "type", "reason", "severity", "subject", "message", "since", "remedy");

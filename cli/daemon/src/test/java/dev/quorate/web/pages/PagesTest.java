@@ -545,8 +545,9 @@ class PagesTest {
                         .map(match -> match.group(1))
                         .toList();
         assertThat(Assets.routes()).hasSize(4).containsOnlyKeys(assets);
-        for (String path : assets) {
-            assertThat(Assets.routes().get(path).handle(TestRequests.of(path)).body()).isNotEmpty();
+        for (var asset : Assets.routes().entrySet()) {
+            assertThat(asset.getValue().handle(TestRequests.of(asset.getKey())).body())
+                    .isNotEmpty();
         }
     }
 

@@ -273,6 +273,9 @@ class ObserverTest {
                                 Etcd.class.getClassLoader(),
                                 new Class<?>[] {Etcd.class},
                                 (_, method, arguments) -> {
+                                    if (method.getName().equals("machineOverloaded")) {
+                                        return false;
+                                    }
                                     var attempt =
                                             attempts.merge(
                                                     method.getName() + arguments[0],

@@ -145,11 +145,12 @@ public record BackupStatements(BackupStatus backups, List<Condition> conditions)
     }
 
     public Statement rpo() {
-        String rpo = Text.age(backups.rpo());
         Optional<String> objective =
                 backups.spec().objectives().rpo().map(most -> "objective " + Text.age(most));
+        String rpo = "no backup";
         String text = "";
         if (backups.newest().isPresent() || backups.window().latest().isPresent()) {
+            rpo = Text.age(backups.rpo());
             text = "RPO " + rpo + objective.map(", "::concat).orElse("");
         }
         return Statement.of(Topic.RPO, text, rpo, objective.orElse("no objective"))

@@ -29,7 +29,9 @@ public sealed interface SpecResult {
             return ErrorCode.SPEC_INVALID
                     .error(
                             lines.collect(Collectors.joining("\n")) + rest,
-                            Remedy.check("fix %s and run the command again".formatted(file)))
+                            Remedy.check(
+                                    "fix %s and run the command again"
+                                            .formatted(file.equals("-") ? "the spec" : file)))
                     .with("problems", problems);
         }
     }
