@@ -11,6 +11,9 @@ import java.util.Map;
 /// Divides the duration of a restore among its phases. Every instant belongs to exactly one phase.
 public final class PhaseClock {
     /// The phases that follow the plan.
+    ///
+    /// In place, `START` includes stopping the old members, and `BACKUP` is the backups before and
+    /// after the restore. No phase has the JVM's start and exit, which take one or two seconds.
     public enum Part {
         FETCH,
         REBUILD,

@@ -16,7 +16,9 @@ public enum Verdict {
     DOUBTFUL,
     /// The replay agrees with the surviving pages, but some keys are or may be lost.
     PARTIAL,
-    /// Keys may also be stale, and deleted keys may have returned.
+    /// Keys may also be stale, and deleted keys may have returned. The replay contradicts surviving
+    /// pages, changes are missing from both the database and the log, etcd has reused revisions
+    /// after it started on the damaged database, or a given member has a CORRUPT alarm.
     UNPROVEN;
 
     /// Returns whether the data is a state that the cluster really had.

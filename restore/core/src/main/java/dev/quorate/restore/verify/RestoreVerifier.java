@@ -290,6 +290,9 @@ public record RestoreVerifier(
         return sample.revision() == file().revision() && sample.hash() == file().hashKv();
     }
 
+    /// Compares every key of the members whose hash does not confirm the file. That happens on etcd
+    /// before 3.4.27 or 3.5.10 once a lease has expired.
+    ///
     /// @param samples one per member, in the same order
     private void compareKeys(Cluster cluster, List<MemberView> members, List<MemberHash> samples)
             throws EtcdException, IOException, InterruptedException {

@@ -32,6 +32,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /// Finds the current state of a cluster in its backups, where another snapshot would add nothing.
+///
+/// etcd 3.4 does not report changes of users and roles, so it always gets a snapshot. On a busy
+/// cluster, the changes that were archived after the [LiveComparison] are not compared. An undo
+/// prefers the quarantined data, which has them too.
 record ArchivedState(Cluster cluster, BackupScope scope, ProgressListener progress) {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 

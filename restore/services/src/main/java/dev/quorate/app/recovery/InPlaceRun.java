@@ -440,6 +440,9 @@ public final class InPlaceRun {
 
     /// Backs up the restored cluster, and only warns of a failure. Without a backup in the new
     /// lineage, `--latest` would mean the data that was just replaced.
+    ///
+    /// The installed snapshot is uploaded if every member has reported its revision and HashKV. A
+    /// kubeadm cluster and a resumed restore get a snapshot from a member instead.
     private void backUpRestoredData(ScratchSnapshot source, InPlace committed)
             throws IOException, InterruptedException {
         Optional<Installed> installed = started(committed.at()).flatMap(source::installed);

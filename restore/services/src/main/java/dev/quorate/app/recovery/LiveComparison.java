@@ -21,7 +21,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /// Compares the data of the running cluster with its backups, before a restore in place changes
-/// anything. One snapshot answers both questions, and is downloaded while the new data is built.
+/// anything. One snapshot answers both questions, and is downloaded while the new data is built. It
+/// is downloaded first if the scratch directory has no room for both.
 ///
 /// @param archived the result of [ArchivedState#newest]
 record LiveComparison(InPlaceCluster cluster, InPlacePlan plan, Optional<RecordedState> archived) {
