@@ -28,13 +28,11 @@ jobs:
       - uses: ./.github/actions/setup-maven
       - uses: actions/download-artifact@v4
         with: {pattern: reports-part-*, path: target/parts}
-      - name: Remove the report of an earlier run
-        run: rm docs/reports/full.md
       - name: Check that each class ran in exactly one job, and write the report
         run: src/test/run combine target/parts/*/target/tests/part-*
       - name: Show the report
         if: ${{ !cancelled() }}
-        run: cat docs/reports/full.md >>"$GITHUB_STEP_SUMMARY"
+        run: cat target/quorate-test-report.md >>"$GITHUB_STEP_SUMMARY"
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
-        with: {name: report-full, path: docs/reports/full.md}
+        with: {name: report-full, path: target/quorate-test-report.md}

@@ -9,6 +9,8 @@ jobs:
   test:
     uses: ./.github/workflows/test.yml
     with: {tier: ci}
+  full:
+    uses: ./.github/workflows/full.yml
   build:
     needs: test
     # The Java runtime and the image's programs come from the build machine.
@@ -36,7 +38,7 @@ jobs:
         with: {name: "release-${{ matrix.architecture }}", path: target/release, if-no-files-found: error}
   # A build plugin can leave a process behind, so the key and the write token go to a machine that runs none of the project's code.
   sign:
-    needs: build
+    needs: [build, full]
     runs-on: ubuntu-24.04
     environment: release
     permissions:
@@ -44,6 +46,10 @@ jobs:
     steps:
       - uses: actions/download-artifact@v4
         with: {pattern: release-*, path: built}
+      - uses: actions/download-artifact@v4
+        with: {name: report-full, path: report}
+      - name: Add the report of the full tier
+        run: install -D -m 644 -t target/release report/quorate-test-report.md
       # Both builds have the chart, the role and the licenses, which do not depend on the architecture.
       - name: Check and combine the files
         run: |

@@ -133,12 +133,12 @@ summarize() {
     fi
 }
 
-# Prints the same text in every clone of one commit. The report of an earlier run does not count as a change.
+# Prints the same text in every clone of one commit.
 commit() {
     local id
     if ! id=$(git rev-parse HEAD 2>/dev/null); then
         echo unknown
-    elif git diff --quiet HEAD -- ':!docs/reports/full.md'; then
+    elif git diff --quiet HEAD --; then
         echo "${id:0:12}"
     else
         echo "${id:0:12} with uncommitted changes"
@@ -153,7 +153,7 @@ full_report() {
     cat <<TEXT
 # Full test run
 
-Written by \`src/test/run full\`. Each run replaces this page. Two classes run at a time, and each gets half of the wall time and
+Written by \`src/test/run full\`. Two classes run at a time, and each gets half of the wall time and
 of the machine's processor time while both run. A suite that exceeds its budget in \`src/test/suites\` is marked, and does not fail.
 
 - When: $(date -u +%Y-%m-%dT%H:%M:%SZ)

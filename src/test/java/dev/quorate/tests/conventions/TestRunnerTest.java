@@ -22,6 +22,8 @@ import java.util.List;
 /// can fail, crash and be skipped on request.
 @Tag("convention")
 class TestRunnerTest {
+    private static final String REPORT = "target/quorate-test-report.md";
+
     /// Writes the output and the reports of Surefire 3.7. The file named after a class has its
     /// outcome, and the files in `tiers` have the classes that JUnit would find.
     private static final String MAVEN =
@@ -84,7 +86,6 @@ class TestRunnerTest {
         writeScript("cli/bin/quorate", "");
         write("src/test/etcd-versions", "");
         write("src/test/failed-seeds", "");
-        write("docs/reports/full.md", "");
         write("certs/pki/src/test/java/dev/quorate/certs/KeyTest.java", "");
         write("certs/base/src/test/java/dev/quorate/Fixture.java", "");
         write("cli/services/src/test/java/dev/quorate/app/SweepTest.java", "");
@@ -167,7 +168,7 @@ class TestRunnerTest {
 
         run("combine target/tests/part-*").expect(0);
 
-        assertThat(checkout.resolve("docs/reports/full.md"))
+        assertThat(checkout.resolve(REPORT))
                 .content()
                 .contains("part 1/2", "part 2/2", "passed. Tests run: 4");
         assertThat(run("combine target/tests/part-1").expect(1).out())
@@ -199,7 +200,7 @@ class TestRunnerTest {
                 .contains("ran on " + earlier);
         run("combine --earlier-commits target/tests/part-*").expect(0);
 
-        assertThat(checkout.resolve("docs/reports/full.md"))
+        assertThat(checkout.resolve(REPORT))
                 .content()
                 .contains("part 1/2 of " + earlier, "part 2/2 of " + later, "combined on " + later);
         shell("git reset -q --hard HEAD~").expect(0);
@@ -217,7 +218,7 @@ class TestRunnerTest {
         assertThat(run("combine target/tests/part-*").expect(1).out())
                 .contains("have no result", "KeyTest");
 
-        assertThat(checkout.resolve("docs/reports/full.md")).content().contains("Outcome: failed");
+        assertThat(checkout.resolve(REPORT)).content().contains("Outcome: failed");
     }
 
     @Test
@@ -232,7 +233,7 @@ class TestRunnerTest {
 
         run("combine target/tests/part-1").expect(0);
 
-        assertThat(checkout.resolve("docs/reports/full.md"))
+        assertThat(checkout.resolve(REPORT))
                 .content()
                 .contains("| certs | 3.0 | 2, **exceeded** | 5.0 |", "| cli | 0.5 | 1 | 0.1 |");
     }
@@ -245,9 +246,7 @@ class TestRunnerTest {
                 .contains("left out the packaging suites");
 
         assertThat(takeClassesThatRan()).hasSize(4).doesNotContain("PackageIT");
-        assertThat(checkout.resolve("docs/reports/full.md"))
-                .content()
-                .contains("Left out: the packaging suites");
+        assertThat(checkout.resolve(REPORT)).content().contains("Left out: the packaging suites");
         run("full").expect(0);
         assertThat(takeClassesThatRan()).contains("PackageIT");
     }
@@ -343,7 +342,7 @@ class TestRunnerTest {
         run("again").expect(0);
 
         assertThat(takeClassesThatRan()).containsExactly("AddedTest", "KeyTest", "FaultIT");
-        assertThat(checkout.resolve("docs/reports/full.md"))
+        assertThat(checkout.resolve(REPORT))
                 .content()
                 .contains(
                         "again with", "passed. Tests run: 5", "| FaultIT | local.repair | 7 | 1 |");
