@@ -21,7 +21,6 @@ import java.util.stream.Stream;
 @Tag("convention")
 class ReliabilityTableTest {
     private static final String RELIABILITY = "docs/reference/reliability.md";
-    private static final String PEER_FAULTS = "docs/development/peer-faults.md";
     private static final Pattern ROW =
             Pattern.compile("^\\| ([A-Z]-?[0-9]+) \\|(.*)\\|([^|]*)\\|$", Pattern.MULTILINE);
     private static final Pattern NAME = Pattern.compile("`(\\w+)\\.(\\w+)`");
@@ -33,7 +32,7 @@ class ReliabilityTableTest {
     private final Repository repository = Repository.current();
 
     @ParameterizedTest
-    @ValueSource(strings = {RELIABILITY, PEER_FAULTS, "docs/SECURITY.md"})
+    @ValueSource(strings = {RELIABILITY, "docs/SECURITY.md"})
     void everyRowRefersToExistingTests(String page) {
         var tests = tests();
         var missing = new ArrayList<String>();
@@ -66,9 +65,10 @@ class ReliabilityTableTest {
                         .flatMap(rows -> rows);
 
         assertThat(rows(RELIABILITY).keySet()).containsAll(required.toList());
-        assertThat(rows(PEER_FAULTS).keySet())
+        assertThat(rows(RELIABILITY).keySet())
+                .filteredOn(id -> id.startsWith("K-"))
                 .containsExactlyInAnyOrderElementsOf(
-                        IntStream.rangeClosed(1, 14).mapToObj("F%d"::formatted).toList());
+                        IntStream.rangeClosed(1, 14).mapToObj("K-%02d"::formatted).toList());
     }
 
     private TreeMap<String, List<String>> rows(String page) {

@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.Random;
 
 /// Tests failures reported in another etcd backup tool, for the cases that need real members.
-/// `docs/development/peer-faults.md` lists all cases.
+/// `docs/reference/reliability.md` lists all cases.
 class KnownBackupFailuresIT {
     private static final String VERSION = "3.6.16";
 
