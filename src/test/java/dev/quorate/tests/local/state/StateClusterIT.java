@@ -18,7 +18,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 
-/// Follows `docs/reference/managers.md` after an attack on a state cluster that Quorate manages.
+/// Follows `docs/guide/managers.md` after an attack on a state cluster that Quorate manages.
 class StateClusterIT {
     private static final String IDENTITY =
             "AGE-SECRET-KEY-1GFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPQ4EGAEX";

@@ -141,7 +141,7 @@ final class FileCopies {
             LOG.warn(
                     "the state has an older {} than this machine; the newer one is saved in {}; to"
                             + " use it, see \"Restore the state cluster\" in"
-                            + " docs/reference/managers.md",
+                            + " docs/guide/managers.md",
                     key,
                     quarantine);
         }

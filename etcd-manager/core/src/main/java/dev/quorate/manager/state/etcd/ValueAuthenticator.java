@@ -74,6 +74,6 @@ record ValueAuthenticator(
                 "The value was not used.",
                 Remedy.check(
                         "revoke the writer's access to the state cluster, then see \"A value is not"
-                                + " authentic\" in docs/reference/managers.md"));
+                                + " authentic\" in docs/guide/managers.md"));
     }
 }
