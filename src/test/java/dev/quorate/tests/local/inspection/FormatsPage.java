@@ -22,7 +22,7 @@ final class FormatsPage {
     private static final String TIME = "\\\\d{8}T\\\\d{6}\\\\.\\\\d{3}Z";
 
     /// Fields of every document, which have their own section.
-    private static final Set<String> COMMON_FIELDS = Set.of("signer", "signature");
+    private static final Set<String> COMMON_FIELDS = Set.of("format", "signer", "signature");
 
     /// Maps object paths to the heading of the section that describes them.
     private static final Map<Pattern, String> SECTIONS =

@@ -13,11 +13,15 @@ import java.util.stream.Collectors;
 public final class BackupTimes {
     /// The phases, in the order in which they run.
     enum Phase {
+        /// Observes the cluster, reads the catalog, and updates the escrow.
         PREPARE("prepare"),
         /// Includes all work on a snapshot that has turned out to be corrupt.
         DOWNLOAD("download"),
+        /// Asks for HashKV and reads every page, while the file is encoded and uploaded.
         UPLOAD("check and upload"),
+        /// Reads the stored object, and writes the manifest.
         READ_BACK("read back"),
+        /// Records the verification, and updates the store's index.
         RECORD("record");
 
         private final String text;

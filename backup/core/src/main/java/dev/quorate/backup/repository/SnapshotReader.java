@@ -83,7 +83,8 @@ public final class SnapshotReader {
     }
 
     /// Like [#fetch], but for a scratch file that only this process reads. It skips the sync and
-    /// the `structure` check. The caller deletes the file, even after a failure.
+    /// the `structure` check, because the signed SHA-256 shows that these bytes have passed it. The
+    /// caller deletes the file, even after a failure.
     public void stage(Manifest manifest, Path file, TransferListener listener) throws IOException {
         if (reuse.link(manifest, file)) {
             return;

@@ -156,7 +156,7 @@ public final class StoreTrial {
                 "No backup was changed.",
                 Remedy.check(
                         "bypass any cache or gateway in front of the store, or use another store;"
-                                + " see docs/reference/stores.md"),
+                                + " see docs/guide/stores.md"),
                 cause);
     }
 

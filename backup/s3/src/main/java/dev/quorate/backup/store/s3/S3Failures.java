@@ -324,7 +324,7 @@ final class S3Failures {
             remedy =
                     Remedy.check(
                             "thaw the earlier versions of the objects; see"
-                                    + " docs/reference/stores.md");
+                                    + " docs/guide/stores.md");
         }
         return ErrorCode.OBJECT_IN_COLD_STORAGE.error(
                 "the object is in cold storage (InvalidObjectState)", NOTHING_WRITTEN, remedy, e);

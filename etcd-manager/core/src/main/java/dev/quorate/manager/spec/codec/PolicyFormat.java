@@ -198,7 +198,7 @@ final class PolicyFormat {
                 keys.key("thinAfter", duration("1h", "100y"), RetentionSettings::thinAfter)
                         .byDefault(
                                 "2d",
-                                "The age after which unencrypted backups in the window are thinned"
+                                "The age after which backups in the window are thinned"
                                         + " to one per day where the archive covers them.");
         var daily =
                 keys.key("daily", integer(0, 3_660), RetentionSettings::daily)

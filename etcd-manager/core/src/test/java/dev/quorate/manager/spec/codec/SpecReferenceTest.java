@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -74,10 +75,16 @@ class SpecReferenceTest {
         return SpecWriter.DOCUMENT.mapping.all().skip(1);
     }
 
-    /// Returns the Default column by field name.
+    /// Returns the Default column by field name. The page says once that the secondary store has
+    /// the primary's S3 and Azure fields.
     private static Map<String, String> defaults() {
         var rows = new TreeMap<String, String>();
         ROW.matcher(PAGE).results().forEach(row -> rows.put(row.group(1), row.group(2).strip()));
+        for (String field : List.copyOf(rows.keySet())) {
+            if (field.startsWith("spec.backup.s3.") || field.startsWith("spec.backup.azure.")) {
+                rows.put(field.replace(".backup.", ".backup.secondary."), rows.get(field));
+            }
+        }
         return rows;
     }
 
