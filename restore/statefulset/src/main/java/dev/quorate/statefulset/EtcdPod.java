@@ -115,6 +115,12 @@ record EtcdPod(
     }
 
     /// Returns whether a command or a request precedes each stop of etcd. Its effect is unknown.
+    ///
+    /// Until 2024, Bitnami's hook removes the member that the file `member_id` names, even a
+    /// learner that the liveness probe kills, and a stale file fails the start. So a repair writes
+    /// none. Since 2025, the start script deletes the data of a removed member and adds a voter, so
+    /// a pod is blocked before its member is removed. The script can also bootstrap on an empty
+    /// volume, but takes the log that a repair has written for existing data.
     boolean hasStopHook() {
         JsonNode hook = container.at("/lifecycle/preStop");
         String command =

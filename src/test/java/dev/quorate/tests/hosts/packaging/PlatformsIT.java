@@ -17,6 +17,7 @@ import java.time.Duration;
 @Tag("explore")
 class PlatformsIT {
     /// Each JVM logs the native libraries that it loads, and the functions that it finds in them.
+    /// Quorate uses zstd, the C library and `libsystemd`, and none of Netty's native libraries.
     private static final String QUORATE =
             "QUORATE_STARTUP_CACHE=off QUORATE_JAVA_OPTS=-Xlog:library:file=/root/library-%p.log"
                     + " quorate ";

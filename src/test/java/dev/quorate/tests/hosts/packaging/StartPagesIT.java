@@ -183,7 +183,7 @@ class StartPagesIT {
     private static void adoptWithOwnCertificate(PageTrial trial, PageReader reader, TestHost node)
             throws IOException {
         List<String> scripts =
-                Guide.read("docs/reference/adopted-clusters.md")
+                Guide.read("docs/guide/adopt.md")
                         .with("192.0.2.11", node.address())
                         .with("s3://etcd-backups", "s3://etcd-backups/outside" + trial.s3Options())
                         .with("prod.kit", "outside.kit")
