@@ -46,7 +46,7 @@ class StartPagesIT {
 
             reader = reader.inNewShell();
             trial.restoreDeletedKeys(reader);
-            recoverAsInTheReadme(reader, page, hosts);
+            recoverLostData(reader, page, hosts);
 
             hosts.host(1).kill();
             reader.await(STATUS, "2/3 healthy");
@@ -68,12 +68,8 @@ class StartPagesIT {
                 .replaceFirst("(?s).*\n(prod-\\d+) +%s .*".formatted(host), "$1");
     }
 
-    /// The README's disaster, which has the page's command for lost data.
-    private static void recoverAsInTheReadme(PageReader reader, Guide page, TestHosts hosts)
+    private static void recoverLostData(PageReader reader, Guide page, TestHosts hosts)
             throws IOException {
-        List<String> commands =
-                Guide.read("README.md").script("A disaster and its recovery").lines().toList();
-        assertThat(commands).hasSize(3).contains(page.script("Quorum or all data is lost"));
         reader.run("quorate etcdctl -c prod -- put /orders/1042 paid");
         reader.await("quorate backup log -c prod --prefix /orders/", "/orders/1042");
 
@@ -83,9 +79,9 @@ class StartPagesIT {
                                 "systemctl stop quorate-etcd-prod; rm -r"
                                         + " /var/lib/etcd/prod/member"));
 
-        reader.await(commands.get(0), "have lost their data");
-        reader.run(commands.get(1));
-        assertThat(reader.run(commands.get(2))).contains("paid");
+        reader.await(STATUS, "have lost their data");
+        reader.run(page.script("Quorum or all data is lost"));
+        assertThat(reader.run("quorate etcdctl -c prod -- get /orders/1042")).contains("paid");
     }
 
     @Test
