@@ -27,12 +27,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/// Upgrades the real package of the first release while its daemon protects a cluster, and goes
+/// Upgrades the real package of the previous release while its daemon protects a cluster, and goes
 /// back to it.
 @Tag("explore")
 class ReleaseUpgradeIT {
-    private static final String RELEASE = "0.1.0";
-    private static final String RELEASE_COMMIT = "2e51f7ff6";
+    private static final String RELEASE = "0.2.0";
+    private static final String RELEASE_COMMIT = "48e599d89";
 
     private static final Duration DEADLINE = Duration.ofMinutes(3);
     private static final String DAEMON_PID = "systemctl show quorate -P MainPID";
