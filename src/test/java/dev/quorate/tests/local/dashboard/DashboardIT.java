@@ -164,7 +164,11 @@ class DashboardIT {
             Page page = keysPage(chromium);
 
             assertThat(page.locator("#largest .key").allInnerTexts()).contains(SPACED);
-            assertThat(page.locator("#largest .key", text("/long/")).boundingBox().height)
+            assertThat(
+                            Objects.requireNonNull(
+                                            page.locator("#largest .key", text("/long/"))
+                                                    .boundingBox())
+                                    .height)
                     .isLessThan(60);
             assertFitsThePhone(page);
         }
