@@ -107,7 +107,7 @@ serviceMonitor:
   labels: {}
 prometheusRule:
   enabled: false
-  # The page that alerts link to, such as https://docs.example.com/reference/conditions.html. Default: the file in Quorate's packages.
+  # The page that alerts link to, such as https://docs.example.com/reference/conditions.html. Without it, they have no link.
   runbookUrl: ""
   labels: {}
 
