@@ -99,7 +99,7 @@ class DisasterRecoveryGuideTest {
                         "SHA256:key",
                         hasKit,
                         backups,
-                        "0.1.0",
+                        "0.3.0",
                         Instant.EPOCH);
         return String.join("\n", Runbook.lines(facts));
     }
