@@ -343,6 +343,14 @@ class PlantedServiceBugsTest {
         var scenario = test.getDeclaredMethod(bug.scenario());
         constructor.setAccessible(true);
         scenario.setAccessible(true);
-        scenario.invoke(constructor.newInstance());
+        // The pages' templates are loaded with the thread's class loader.
+        Thread thread = Thread.currentThread();
+        ClassLoader usual = thread.getContextClassLoader();
+        thread.setContextClassLoader(test.getClassLoader());
+        try {
+            scenario.invoke(constructor.newInstance());
+        } finally {
+            thread.setContextClassLoader(usual);
+        }
     }
 }

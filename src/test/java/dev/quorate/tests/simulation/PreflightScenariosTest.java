@@ -221,7 +221,7 @@ class PreflightScenariosTest {
                     FULL_DATABASE.open(story.deployment);
 
                     assertThat(story.run("cluster status").err())
-                            .contains("Next: start the members whose health is unknown");
+                            .contains("Then: start the members whose health is unknown");
                 });
     }
 

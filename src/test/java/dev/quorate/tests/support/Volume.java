@@ -171,7 +171,9 @@ public final class Volume implements AutoCloseable {
         MemberProcess.on(mountPoint).ifPresent(MemberProcess::kill);
         run("rm", "-rf", outside.toString());
         run("cp", "-a", "--sparse=always", mountPoint + "/.", outside.toString());
-        run("umount", mountPoint.toString());
+        // A paused daemon still inspects the directory, and has files open meanwhile.
+        Awaitility.await("umount " + mountPoint)
+                .until(() -> succeeds("umount", mountPoint.toString()));
         run("rm", "-rf", mountPoint.resolve("member").toString());
         run("cp", "-a", "--sparse=always", outside + "/.", mountPoint.toString());
         recordDevice();

@@ -30,6 +30,7 @@ class FleetIT {
               members: 1
               hosts: [{name: a, local: true}]
               etcd: {flags: {snapshot-count: 5000}}
+              backup: {store: "file://%s"}
             """;
 
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
@@ -40,7 +41,8 @@ class FleetIT {
 
     private String spec(String name, String team) throws IOException {
         Path file = directory.resolve(name + ".yaml");
-        return Files.writeString(file, SPEC.formatted(name, team)).toString();
+        Path store = Files.createDirectories(directory.resolve("store"));
+        return Files.writeString(file, SPEC.formatted(name, team, store)).toString();
     }
 
     private CommandRun applyThroughAPipe(String file, String options) throws Exception {

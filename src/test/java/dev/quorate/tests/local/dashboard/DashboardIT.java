@@ -425,8 +425,14 @@ class DashboardIT {
                         await(path)
                                 .atMost(DEADLINE)
                                 .untilAsserted(() ->
-                                        assertThat(api.get(path, 200))
-                                                .isEqualTo(documentOf(command))));
+                                        assertThat(withoutRpo(api.get(path, 200)))
+                                                .isEqualTo(withoutRpo(documentOf(command)))));
+    }
+
+    /// The RPO is an age, which differs between two reads.
+    private static JsonNode withoutRpo(JsonNode document) {
+        document.findParents("rpoSeconds").forEach(row -> ((ObjectNode) row).put("rpoSeconds", 0));
+        return document;
     }
 
     /// The API serves the recovery window without the archive's lag, which needs the cluster.

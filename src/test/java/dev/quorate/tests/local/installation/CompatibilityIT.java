@@ -130,6 +130,11 @@ class CompatibilityIT {
             for (var i = 0; i < expected.size(); i++) {
                 assertContains(path + "/" + i, actual.path(i), expected.path(i));
             }
+        } else if (path.matches("backup status .*/items/\\d+/until")) {
+            // Up to 0.2.0, this was the time of the first snapshot of the last revision.
+            assertThat(Instant.parse(actual.asString()))
+                    .as(path)
+                    .isAfterOrEqualTo(expected.asString());
         } else if (expected.isString() && path.matches(".*/(step|reason|message|command)")) {
             assertThat(actual.isString()).as(path).isTrue();
         } else {

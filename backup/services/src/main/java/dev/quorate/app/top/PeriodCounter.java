@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Counts the changes of the key history, and records which period they really cover.
-final class PeriodReader implements HistoryVisitor {
+final class PeriodCounter implements HistoryVisitor {
     private final HistoryQuery query;
     private final WriteCounter counter;
     private final List<String> gaps = new ArrayList<>();
@@ -20,7 +20,7 @@ final class PeriodReader implements HistoryVisitor {
     private Instant to = Instant.MIN;
     private long maybeOutside;
 
-    PeriodReader(HistoryQuery query, TopRequest request) {
+    PeriodCounter(HistoryQuery query, TopRequest request) {
         this.query = query;
         this.counter = new WriteCounter(request);
     }

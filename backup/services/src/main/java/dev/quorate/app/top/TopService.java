@@ -78,7 +78,7 @@ public final class TopService {
             Optional<TimelinePart> newest = keys.timeline().newest();
             Instant end = newest.map(TimelinePart::notAfter).orElse(history.clock().instant());
             HistoryQuery query = withStart(period, end).selecting(request.keys()).withValues();
-            var reader = new PeriodReader(query, request);
+            var reader = new PeriodCounter(query, request);
             keys.read(query, reader);
             if (newest.filter(query::endsWithin).isPresent()) {
                 return reader.report(List.of());
