@@ -16,7 +16,7 @@ import java.util.Optional;
 /// @param terminal whether the command runs on an interactive terminal
 /// @param input the source of answers to prompts
 /// @param repeatsVariables whether suggested commands begin with the variables that select the
-///   state. A script exports them, but a person may have put them before only one command.
+///   state. A script exports them, but an operator may have put them before only one command.
 public record Environment(
         Map<String, String> variables,
         boolean terminal,

@@ -27,8 +27,11 @@ import io.grpc.stub.ServerCalls;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContextBuilder;
 
+import org.awaitility.Awaitility;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -126,5 +129,7 @@ public final class FakeEtcdServer implements AutoCloseable {
     @Override
     public void close() {
         server.shutdownNow();
+        // Until then, an open connection can still get an answer.
+        Awaitility.await().pollDelay(Duration.ZERO).until(server::isTerminated);
     }
 }
