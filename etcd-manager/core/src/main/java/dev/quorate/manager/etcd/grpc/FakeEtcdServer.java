@@ -27,11 +27,8 @@ import io.grpc.stub.ServerCalls;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContextBuilder;
 
-import org.awaitility.Awaitility;
-
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -130,6 +127,10 @@ public final class FakeEtcdServer implements AutoCloseable {
     public void close() {
         server.shutdownNow();
         // Until then, an open connection can still get an answer.
-        Awaitility.await().pollDelay(Duration.ZERO).until(server::isTerminated);
+        try {
+            server.awaitTermination();
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
     }
 }
