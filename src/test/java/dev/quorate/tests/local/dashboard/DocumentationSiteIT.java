@@ -55,7 +55,7 @@ class DocumentationSiteIT {
             page.navigate(site);
             awaitResult(page, "QuorumLost", "#quorumlost");
             awaitResult(page, "recover-quorum", "#quorate-dr-recover-quorum");
-            awaitResult(page, "mvcc: database space exceeded", "#the-database-is-full");
+            awaitResult(page, "mvcc: database space exceeded", "guide/defrag.html");
             page.screenshot(
                     new Page.ScreenshotOptions()
                             .setPath(Path.of("target/screenshots/site-search.png")));
@@ -77,10 +77,10 @@ class DocumentationSiteIT {
         }
     }
 
-    private static void awaitResult(Page page, String query, String anchor) {
+    private static void awaitResult(Page page, String query, String target) {
         page.locator("input[name=query]").fill(query);
         page.keyboard().press("End");
-        page.locator(".md-search-result a[href$='%s']".formatted(anchor)).waitFor();
+        page.locator(".md-search-result a[href*='%s']".formatted(target)).first().waitFor();
     }
 
     @Test

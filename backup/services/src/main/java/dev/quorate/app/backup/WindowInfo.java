@@ -76,12 +76,14 @@ public record WindowInfo(
     /// @param confirmedRevision the revision up to which a snapshot confirms every restore in the
     ///   range
     /// @param until the last restorable point in time
-    /// @param snapshots the revision of each snapshot in the range
+    /// @param snapshots the revisions of the snapshots in the range
+    /// @param snapshotCount more than the revisions, if an unchanged cluster was backed up again
     public record Item(
             @JsonUnwrapped RevisionRange revisions,
             long confirmedRevision,
             Instant until,
-            List<Long> snapshots) {
+            List<Long> snapshots,
+            int snapshotCount) {
         /// Returns whether this range is a shorter one with the same lineage and start as the
         /// other. Each branch has the start of the lineage that it has left.
         private boolean isStartOf(Item other) {
@@ -166,7 +168,8 @@ public record WindowInfo(
                                 range.revisions(),
                                 evidence.confirmedRevision(range),
                                 range.end(),
-                                range.bases()))
+                                range.bases().stream().distinct().toList(),
+                                range.bases().size()))
                 .toList();
     }
 }

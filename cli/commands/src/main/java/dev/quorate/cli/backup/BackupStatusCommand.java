@@ -183,7 +183,7 @@ public final class BackupStatusCommand extends RepositoryCommand {
                                     Long.toString(range.revisions().last()),
                                     Long.toString(range.confirmedRevision()),
                                     Text.time(range.until()),
-                                    Integer.toString(range.snapshots().size())));
+                                    Integer.toString(range.snapshotCount())));
             if (withLineage) {
                 cells.add(lineage + (latest.equals(Optional.of(range)) ? " (latest)" : ""));
             }
