@@ -37,7 +37,7 @@ class InterruptedIT {
 
         pressCtrlC(typing);
 
-        assertThat(output()).contains("error: interrupted", "next:  " + command);
+        assertThat(output()).contains("error: interrupted", next(command));
         quorate.succeed("cluster", "create", "typed", "--local", "1");
     }
 
@@ -57,8 +57,13 @@ class InterruptedIT {
             }
 
             assertThat(output())
-                    .contains("error: interrupted", "No backup was created", "next:  " + command);
+                    .contains("error: interrupted", "No backup was created", next(command));
         }
+    }
+
+    /// On a terminal, a suggested command names the state directory.
+    private String next(String command) {
+        return "next:  QUORATE_HOME=%s %s".formatted(quorate.stateRoot(), command);
     }
 
     /// Runs a command in a pseudo-terminal.
