@@ -46,7 +46,12 @@ public final class MinioServer implements AutoCloseable {
     /// @param host the address to listen on
     public MinioServer(Path directory, String host) throws IOException, InterruptedException {
         var program = CondaProgram.install("minio", "minio-server", "2025.01.20.14.49.07");
-        var address = host + ":" + TestPorts.free();
+        int port = TestPorts.free();
+        // MinIO refuses the port of its console, even if that is turned off.
+        if (port == 13_333) {
+            port = TestPorts.free();
+        }
+        var address = host + ":" + port;
         endpoint = URI.create("http://" + address);
         var log = Files.createDirectories(directory).resolve("minio.log");
         var builder =
