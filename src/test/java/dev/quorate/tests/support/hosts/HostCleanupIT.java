@@ -97,7 +97,7 @@ class HostCleanupIT {
                 ip route add unreachable fd71:213:0:12::/64 metric 9999 || true
                 ip link add qb3 type bridge
                 ip netns add qb4h1
-                mkdir -p /sys/fs/cgroup/qb5h1/init.scope /var/lib/quorate-test-hosts/{255/h1,pods}
+                mkdir -p /sys/fs/cgroup/qb5h1/init.scope /var/lib/quorate-test-hosts/255/h1
                 touch /var/lib/quorate-test-hosts/6.lock
                 ip route add unreachable 10.213.6.0/24 metric 5
                 hosts.sh clean
