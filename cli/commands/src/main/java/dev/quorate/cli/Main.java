@@ -21,6 +21,7 @@ import picocli.CommandLine.RunLast;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -50,6 +51,7 @@ public final class Main {
     @SuppressWarnings("SystemOut") // picocli's default writer does not report a closed pipe
     public static void main(String[] args) {
         useSimpleLogger();
+        nameUserByIdIfUnknown();
         HttpRoute.allowProxyPasswords();
         Thread.setDefaultUncaughtExceptionHandler(ThreadFailures::failed);
         Preloading libraries = observesCluster(args) ? Preloading.start() : Preloading.NONE;
@@ -71,6 +73,19 @@ public final class Main {
             return execute(parsed);
         });
         System.exit(commandLine.execute(args));
+    }
+
+    /// Java calls a user without an account "?", as in a container with `--user 4242`. Messages and
+    /// commands such as `chown` need the ID instead.
+    private static void nameUserByIdIfUnknown() {
+        if (!"?".equals(System.getProperty("user.name"))) {
+            return;
+        }
+        try {
+            System.setProperty("user.name", Files.getOwner(Path.of("/proc/self")).getName());
+        } catch (IOException _) {
+            // A missing name must not stop the command.
+        }
     }
 
     /// Returns whether the arguments select a command that spends most of its time starting up in

@@ -37,9 +37,7 @@ class ImageIT {
         host = hosts.host(1);
         DockerEngine.install(host);
         Files.copy(Artifacts.image(), host.varLib("image.tar"));
-        host.succeed(
-                "docker load -i /var/lib/image.tar && install -d -m 1777 /srv/data"
-                        + " /srv/data/store");
+        host.succeed("docker load -i /var/lib/image.tar && install -d -m 1777 /srv/data");
         run("--network none", "certs signing-key --to-file key.pem").expect(0);
         host.succeed("chown 0:0 /srv/data/key.pem && chmod 644 /srv/data/key.pem");
     }
@@ -70,9 +68,12 @@ class ImageIT {
         await().atMost(DEADLINE).until(() -> host.run(put).exitCode() == 0);
     }
 
+    /// Each daemon has its own store, because a directory store belongs to the user who first
+    /// writes to it.
     private static void startDaemon(String name, String endpoint, String options) {
+        host.succeed("install -d -m 1777 /srv/data/%s-store".formatted(name));
         host.succeed(
-                "echo '{apiVersion: quorate.dev/v1, kind: EtcdCluster, metadata: {name: %1$s}, spec: {external: {endpoints: [\"%2$s\"]}, backup: {store: \"file:///data/store\"}}}' >/srv/data/%1$s.yaml"
+                "echo '{apiVersion: quorate.dev/v1, kind: EtcdCluster, metadata: {name: %1$s}, spec: {external: {endpoints: [\"%2$s\"]}, backup: {store: \"file:///data/%1$s-store\"}}}' >/srv/data/%1$s.yaml"
                         .formatted(name, endpoint));
         run(
                         "-d --cap-drop ALL --name %s %s".formatted(name, options),
@@ -132,12 +133,25 @@ class ImageIT {
         startEtcd("serving", 2379, "etcd");
         startDaemon("prod", "http://127.0.0.1:2379", "--network host --user 4242 --memory 1g");
         await().atMost(DEADLINE)
-                .until(() -> host.succeed("docker exec prod ls -R store").contains("manifest"));
+                .until(() ->
+                        host.succeed("docker exec prod ls -R prod-store").contains("manifest"));
 
         assertThat(host.succeed("docker exec prod quorate dr drill -c prod"))
                 .contains("Drill passed");
         assertThat(host.run("docker exec prod quorate ui").expect(0).err()).doesNotContain("ssh");
         host.succeed("docker stop prod serving");
+    }
+
+    @Test
+    void namesAUserWithoutAnAccountByItsId() {
+        host.succeed("install -d -m 700 /srv/data/private");
+
+        var denied =
+                run(
+                        "--network none --user 4242",
+                        "backup list -c prod --store file:///data/private");
+
+        assertThat(denied.err()).contains("chown -R 4242 /data/private");
     }
 
     @Test
