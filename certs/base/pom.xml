@@ -5,7 +5,7 @@
     <parent>
         <groupId>dev.quorate</groupId>
         <artifactId>quorate</artifactId>
-        <version>0.3.0</version>
+        <version>0.4.0-SNAPSHOT</version>
         <relativePath>../../pom.xml</relativePath>
     </parent>
 
