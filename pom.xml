@@ -67,11 +67,14 @@
         <jackson.version>3.3.1</jackson.version>
         <playwright.version>1.66.1</playwright.version>
         <json-schema-validator.version>3.0.9</json-schema-validator.version>
+        <!-- 0.8.8 is compiled against Vert.x 4, and fails with NoSuchMethodError on Vert.x 5, which the daemon uses. -->
         <jetcd.version>0.8.7</jetcd.version>
+        <!-- Its newest release. -->
         <jetcd-launcher.version>0.8.6</jetcd-launcher.version>
         <vertx.version>5.2.5</vertx.version>
         <vertx-grpc.version>5.2.4</vertx-grpc.version>
         <jte.version>3.2.5</jte.version>
+        <!-- The newest release that exists as a WebJar. -->
         <htmx.version>2.0.11</htmx.version>
         <jspecify.version>1.0.1</jspecify.version>
         <logback.version>1.6.10</logback.version>

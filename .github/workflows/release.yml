@@ -21,9 +21,9 @@ jobs:
           - {architecture: arm64, runner: ubuntu-24.04-arm}
     runs-on: ${{ matrix.runner }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: {persist-credentials: false}
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with: {distribution: temurin, java-version: "25", check-latest: true}
       - uses: ./.github/actions/setup-maven
       - run: sudo apt-get update && sudo apt-get install -y rpm libc6 openssh-client ca-certificates
@@ -34,7 +34,7 @@ jobs:
         run: cli/dist/src/release "-Drelease.maintainer=$MAINTAINER" "-Drelease.url=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" "-Dimage.repository=$IMAGE"
       - name: Check that the tag matches the version
         run: ls "target/release/quorate-${GITHUB_REF_NAME#v}-chart.tgz"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with: {name: "release-${{ matrix.architecture }}", path: target/release, if-no-files-found: error}
   # A build plugin can leave a process behind, so the key and the write token go to a machine that runs none of the project's code.
   sign:
@@ -44,9 +44,9 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with: {pattern: release-*, path: built}
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with: {name: report-full, path: report}
       - name: Add the report of the full tier
         run: install -D -m 644 -t target/release report/quorate-test-report.md

@@ -24,16 +24,16 @@ jobs:
       PART: ${{ inputs.part }}/${{ inputs.parts }}
       QUORATE_COVERAGE: "true"
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: {persist-credentials: false}
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with: {distribution: temurin, java-version: "25"}
       - uses: ./.github/actions/setup-maven
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with: {go-version: "1.27", cache: false}
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with: {node-version: "26"}
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with: {init-shell: none}
       - run: git config --global --add safe.directory "$PWD"
       - name: Test
@@ -44,7 +44,7 @@ jobs:
             part) src/test/run part "$PART" ;;
             *) src/test/run "$TIER" ;;
           esac
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
         with:
           name: reports-${{ env.TIER }}-${{ inputs.part || 0 }}
