@@ -353,7 +353,7 @@ measure() {
 commands() {
     local name data builds="${BENCH_BASELINE:+baseline }current" port first last window began ended
     if (($# == 0)); then set -- 1x 1x-proto 10x 500MiB catalog; fi
-    PATH=$("$quorate" etcd list -o json | grep -o '/[^"]*/3\.6\.16/[^"]*' | head -n 1):$PATH
+    PATH=$("$quorate" etcd list -o json | grep -o '/[^"]*/3\.6\.18/[^"]*' | head -n 1):$PATH
     for name in "$@"; do
         data=$(realpath -m "${BENCH_DATA:-$work}/$name")
         if [ ! -e "$data/prepared/facts" ]; then prepare "$name"; fi

@@ -19,9 +19,9 @@ java_version=${java_version//\"/}
 java_minimum=25.0.5
 
 # The etcd releases in the image and in the package quorate-etcd.
-bundled_etcd='3.5.35 3.6.16 3.7.3'
+bundled_etcd='3.5.37 3.6.18 3.7.5'
 # Quorate's default version, which is on the image's PATH.
-default_etcd=3.6.16
+default_etcd=3.6.18
 
 warn_of_old_java() {
     printf '%s\n' "$java_minimum" "$java_version" | sort -CV ||

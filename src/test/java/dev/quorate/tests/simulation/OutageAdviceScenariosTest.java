@@ -70,7 +70,7 @@ class OutageAdviceScenariosTest {
         Story.play(story -> {
             story.deployment.site.fillDatabase(2);
 
-            expectProcedure(story, "cluster upgrade 3.7.3", "cluster top, cluster defrag");
+            expectProcedure(story, "cluster upgrade 3.7.5", "cluster top, cluster defrag");
         });
     }
 
@@ -80,7 +80,7 @@ class OutageAdviceScenariosTest {
             String commands = "etcdctl, member replace, etcdctl, restore plan";
             story.deployment.site.raiseCorruptAlarm(2);
 
-            expectProcedure(story, "cluster upgrade 3.7.3", commands);
+            expectProcedure(story, "cluster upgrade 3.7.5", commands);
             story.run("member replace prod-2").expect(0);
             expectProcedure(story, "cluster defrag", commands);
             story.run("member stop prod-3").expect(0);

@@ -48,7 +48,7 @@ class PreflightScenariosTest {
                             "member stop prod-1",
                             "member restart",
                             "member replace prod-2",
-                            "cluster upgrade 3.7.3",
+                            "cluster upgrade 3.7.5",
                             "cluster apply -f " + flags,
                             "certs rotate-ca start")) {
                 expectRefusal(story.run(command + " --dry-run"), EXPIRED, "certs renew");
@@ -242,7 +242,7 @@ class PreflightScenariosTest {
             story.deployment.site.reportFreeSpace(3, 128L << 20);
 
             expectRefusal(
-                    story.run("cluster upgrade 3.7.3"), "prod-3 needs", "host h3 has 128 MiB free");
+                    story.run("cluster upgrade 3.7.5"), "prod-3 needs", "host h3 has 128 MiB free");
             story.run("member restart prod-3").expect(0);
         });
     }

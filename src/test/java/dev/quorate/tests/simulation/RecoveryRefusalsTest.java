@@ -193,13 +193,13 @@ class RecoveryRefusalsTest {
                 new Deployment(
                         1,
                         UnaryOperator.identity(),
-                        yaml -> yaml.replaceFirst("3\\.6\\.\\d+", "3.5.35"));
+                        yaml -> yaml.replaceFirst("3\\.6\\.\\d+", "3.5.37"));
         Story.play(
                 deployment,
                 story -> {
                     String restore = story.backUp();
-                    story.run("cluster upgrade 3.6.16").expect(0);
-                    story.run("cluster upgrade 3.7.3").expect(0);
+                    story.run("cluster upgrade 3.6.18").expect(0);
+                    story.run("cluster upgrade 3.7.5").expect(0);
                     Path spec =
                             story.spec(stored ->
                                     stored.withFlags(

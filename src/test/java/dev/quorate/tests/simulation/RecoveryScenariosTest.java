@@ -265,7 +265,7 @@ class RecoveryScenariosTest {
             Path copy = story.deployment.root.resolve("copy");
             story.deployment.manager.copyState(copy);
             story.run("cluster scale 5").expect(0);
-            story.run("cluster upgrade 3.7.3").expect(0);
+            story.run("cluster upgrade 3.7.5").expect(0);
             story.deployment.manager.rollBackState(copy);
 
             assertThat(story.run("cluster apply").expect(6).err()).contains("cluster take-over");
@@ -279,7 +279,7 @@ class RecoveryScenariosTest {
 
             assertThat(story.expect("healthy").path("members").findValuesAsString("version"))
                     .hasSize(5)
-                    .containsOnly("3.7.3");
+                    .containsOnly("3.7.5");
         });
     }
 
@@ -303,7 +303,7 @@ class RecoveryScenariosTest {
         Story.play(story -> {
             Path copy = story.deployment.root.resolve("copy");
             story.deployment.manager.copyState(copy);
-            story.run("cluster upgrade 3.7.3").expect(0);
+            story.run("cluster upgrade 3.7.5").expect(0);
             story.deployment.manager.rollBackState(copy);
             story.day.recover();
             story.deployment.serving().forEach(story.deployment.site::kill);
@@ -311,7 +311,7 @@ class RecoveryScenariosTest {
             story.day.recover();
 
             assertThat(story.expect("healthy").path("members").findValuesAsString("version"))
-                    .containsOnly("3.7.3");
+                    .containsOnly("3.7.5");
         });
     }
 
@@ -338,7 +338,7 @@ class RecoveryScenariosTest {
             Path escrow = story.deployment.store().resolve("prod/escrow.age");
             byte[] old = Files.readAllBytes(escrow);
             story.run("cluster scale 5").expect(0);
-            story.run("cluster upgrade 3.7.3").expect(0);
+            story.run("cluster upgrade 3.7.5").expect(0);
             story.deployment.manager.loseState();
             Files.write(escrow, old);
 

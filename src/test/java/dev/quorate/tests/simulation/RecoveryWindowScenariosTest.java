@@ -119,7 +119,7 @@ class RecoveryWindowScenariosTest {
                             BackupId.parse(backup.path("id").asString()).orElseThrow(),
                             backup.path("revision").asLong(),
                             "latest",
-                            "3.6.16",
+                            "3.6.18",
                             1,
                             9,
                             0,

@@ -112,7 +112,7 @@ class RejectionScenariosTest {
                                     ? probe
                                     : Fault.CERTIFICATE.reject(probe);
 
-            assertThat(runBriefly(story, "cluster upgrade 3.7.3").err())
+            assertThat(runBriefly(story, "cluster upgrade 3.7.5").err())
                     .containsIgnoringWhitespaces("did not come back", Fault.CERTIFICATE.text);
         });
     }

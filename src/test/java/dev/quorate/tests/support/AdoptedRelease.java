@@ -11,7 +11,7 @@ import java.util.Map;
 /// has, so this one is kept in a cache that Quorate does not search.
 public final class AdoptedRelease {
     /// The release that Quorate has.
-    public static final String QUORATE_VERSION = "3.6.16";
+    public static final String QUORATE_VERSION = "3.6.18";
 
     /// The quick tiers have no time to compile a second release.
     public static final String VERSION =

@@ -10,10 +10,10 @@ import org.junit.jupiter.api.Test;
 class EtcdTestBinariesTest {
     @Test
     void refusesVersionThatOnlyTheFullTierInstalls() {
-        assertThat(EtcdTestBinaries.SUPPORTED).contains("3.5.35");
+        assertThat(EtcdTestBinaries.SUPPORTED).contains("3.5.37");
 
         assertThatIllegalStateException()
-                .isThrownBy(() -> EtcdTestBinaries.of("3.5.35", TestTier.DEFAULT))
-                .withMessageContaining("this tier does not install etcd 3.5.35");
+                .isThrownBy(() -> EtcdTestBinaries.of("3.5.37", TestTier.DEFAULT))
+                .withMessageContaining("this tier does not install etcd 3.5.37");
     }
 }

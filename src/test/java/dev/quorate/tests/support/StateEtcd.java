@@ -24,7 +24,7 @@ public record StateEtcd(UnmanagedEtcd etcd, Path identity) implements AutoClosea
     public static StateEtcd start(Path directory, int members) throws IOException {
         var etcd =
                 UnmanagedEtcd.start(
-                        "3.6.16", directory, members, UnmanagedEtcd.Transport.MUTUAL_TLS);
+                        "3.6.18", directory, members, UnmanagedEtcd.Transport.MUTUAL_TLS);
         return new StateEtcd(
                 etcd, Files.writeString(directory.resolve("state.key"), IDENTITY + "\n"));
     }

@@ -60,7 +60,7 @@ public class EtcdCommandsTest {
 
     @Test
     void sha256RequiresFrom() {
-        var result = shell.run("etcd", "install", "3.6.16", "--sha256", "00");
+        var result = shell.run("etcd", "install", "3.6.18", "--sha256", "00");
 
         assertThat(result.exit()).isEqualTo(2);
         assertThat(result.err()).contains("--sha256 requires --from");
@@ -68,23 +68,23 @@ public class EtcdCommandsTest {
 
     @Test
     void importsADirectoryAndListsIt() throws IOException {
-        var release = release("3.6.16");
+        var release = release("3.6.18");
 
-        var installed = shell.run("etcd", "install", "3.6.16", "--from", release.toString());
+        var installed = shell.run("etcd", "install", "3.6.18", "--from", release.toString());
         var listed = shell.run("etcd", "list");
         var document = shell.run("etcd", "list", "-o", "json");
 
         assertThat(installed.exit()).as(installed.err()).isZero();
-        assertThat(installed.out()).contains("etcd 3.6.16 (imported: " + release);
+        assertThat(installed.out()).contains("etcd 3.6.18 (imported: " + release);
         assertThat(installed.err()).contains("Copying from");
         assertThat(listed.exit()).isZero();
-        assertThat(listed.out()).contains("VERSION", "3.6.16", "imported", "yes");
+        assertThat(listed.out()).contains("VERSION", "3.6.18", "imported", "yes");
         assertThat(document.out()).contains("\"pinned\" : \"yes\"", "\"sha256\"");
     }
 
     @Test
     void warnsAboutChangedBinary() throws IOException {
-        shell.run("etcd", "install", "3.6.16", "--from", release("3.6.16").toString());
+        shell.run("etcd", "install", "3.6.18", "--from", release("3.6.18").toString());
         try (var files = Files.walk(directory.resolve("cache"))) {
             var etcd = files.filter(file -> file.endsWith("etcd")).filter(Files::isRegularFile);
             Files.writeString(etcd.findFirst().orElseThrow(), "#!/bin/sh\necho other\n");
@@ -94,7 +94,7 @@ public class EtcdCommandsTest {
 
         assertThat(listed.exit()).isEqualTo(3);
         assertThat(listed.out()).contains("changed");
-        assertThat(listed.err()).contains("warning: etcd 3.6.16");
+        assertThat(listed.err()).contains("warning: etcd 3.6.18");
     }
 
     @Test
@@ -103,9 +103,9 @@ public class EtcdCommandsTest {
                 shell.run(
                         "etcd",
                         "install",
-                        "3.6.16",
+                        "3.6.18",
                         "--from",
-                        release("3.6.16").toString(),
+                        release("3.6.18").toString(),
                         "--sha256",
                         "0".repeat(64));
 
@@ -115,10 +115,10 @@ public class EtcdCommandsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "3.7.3 3.6.16, demo, --local 3",
+        "3.7.5 3.6.18, demo, --local 3",
         "3.4.23 3.6.14, demo, --etcd-version 3.6.14",
         "3.99.0 3.5.1 3.4.23, demo, --etcd-version 3.4.23",
-        "3.6.16 3.5.35, demo --etcd-version 3.5.35, --etcd-version 3.5.35"
+        "3.6.18 3.5.37, demo --etcd-version 3.5.37, --etcd-version 3.5.37"
     })
     void demoUsesASuitableEtcdFromPath(String installed, String command, String lastOption)
             throws IOException {

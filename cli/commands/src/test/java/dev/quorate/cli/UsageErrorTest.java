@@ -60,7 +60,7 @@ class UsageErrorTest {
                 "restore plan --to-time 2026-01-02T03:04:05 --as x --local 1",
                 "restore run --latest --deleted-before now-5m --as x --local 1",
                 "restore plan --latest --as ../x --local 1",
-                "restore plan --latest --as x -f x.yaml --etcd-version 3.6.16",
+                "restore plan --latest --as x -f x.yaml --etcd-version 3.6.18",
                 "completion fish",
                 "no-such-noun"
             })
@@ -217,7 +217,7 @@ class UsageErrorTest {
                 kind: EtcdCluster
                 metadata: {name: wrong}
                 spec:
-                  version: 3.6.16
+                  version: 3.6.18
                   members: 2
                   colour: red
                 """);

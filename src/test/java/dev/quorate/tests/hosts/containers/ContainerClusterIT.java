@@ -38,7 +38,7 @@ import java.util.stream.Collectors;
 @Tag("journey")
 @Tag("smoke")
 class ContainerClusterIT {
-    private static final EtcdTestBinaries ETCD = EtcdTestBinaries.of("3.6.16");
+    private static final EtcdTestBinaries ETCD = EtcdTestBinaries.of("3.6.18");
     private static final Duration DEADLINE = Duration.ofMinutes(2);
 
     @RegisterExtension final Quorate quorate = Quorate.forEachTest();

@@ -110,7 +110,7 @@ class ImageIT {
 
     @Test
     void verifiesAndRescuesInAMountedDirectory() {
-        startEtcd("stopped", 2479, "/usr/lib/quorate/etcd/3.5.35/etcd");
+        startEtcd("stopped", 2479, "/usr/lib/quorate/etcd/3.5.37/etcd");
         host.succeed(
                 "docker exec stopped etcdctl --endpoints 127.0.0.1:2479 snapshot save saved.db"
                         + " && docker kill stopped && gzip -k /srv/data/saved.db");
@@ -182,7 +182,7 @@ class ImageIT {
                 services:
                   etcd:
                     image: %s
-                    entrypoint: /usr/lib/quorate/etcd/3.5.35/etcd
+                    entrypoint: /usr/lib/quorate/etcd/3.5.37/etcd
                     command: -advertise-client-urls=http://127.0.0.1:2379 -listen-client-urls http://0.0.0.0:2379 --data-dir /tmp/etcd
                   quorate:
                     volumes: ["/srv/compose-store:/store"]

@@ -17,7 +17,7 @@ import java.nio.file.Files;
 /// Recovers with only the packages, on a host that can download nothing.
 class OfflineRecoveryIT {
     @ParameterizedTest
-    @ValueSource(strings = {"3.5.35", "3.6.16", "3.7.3"})
+    @ValueSource(strings = {"3.5.37", "3.6.18", "3.7.5"})
     void drillsRestoresAndRescuesWithTheBundledEtcd(String version) throws Exception {
         try (var hosts = TestHosts.start(1);
                 var packages = Files.newDirectoryStream(Artifacts.etcdPackages(), "*.deb")) {

@@ -25,7 +25,7 @@ import java.util.List;
 /// Tests the packages and `daemon install` on a host without Java. The smoke suite covers the
 /// ordinary path in `KubeadmIT`.
 class PackageIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
     private static final String ETCD = "QUORATE_ETCD_BIN=/opt/etcd ";
     private static final String KEYS =
             "AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s "
@@ -157,7 +157,7 @@ class PackageIT {
                         ETCD + "quorate cluster create dev --local 1 --etcd-version " + VERSION);
                 var backup = KEYS + "quorate backup now -c dev --no-encryption" + store;
                 var download =
-                        "QUORATE_ETCD_MIRROR=%s quorate etcd install 3.5.35"
+                        "QUORATE_ETCD_MIRROR=%s quorate etcd install 3.5.37"
                                 .formatted(s3.endpoint());
 
                 assertThat(host.run(backup).err()).contains("apt-get install ca-certificates");

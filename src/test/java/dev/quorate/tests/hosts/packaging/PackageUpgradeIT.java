@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 /// Installs a newer package on the manager while a command has stopped members. The installation
 /// replaces the command's jar and Java runtime, and restarts the daemon.
 class PackageUpgradeIT {
-    private static final String ETCD = "export QUORATE_ETCD_BIN=/opt/3.6.16:/opt/3.7.3; ";
+    private static final String ETCD = "export QUORATE_ETCD_BIN=/opt/3.6.18:/opt/3.7.5; ";
 
     /// The added line moves every entry of the jar, as another version would.
     private static final String REPACK =
@@ -43,7 +43,7 @@ class PackageUpgradeIT {
         var manager = fleet.host(6);
         try {
             DebianPackage.install(manager);
-            for (var version : List.of("3.6.16", "3.7.3")) {
+            for (var version : List.of("3.6.18", "3.7.5")) {
                 PackageIT.uploadEtcd(manager, version, "/opt/" + version);
             }
             for (var file : List.of(fleet.hosts().identityFile(), fleet.hosts().knownHosts())) {
@@ -68,7 +68,7 @@ class PackageUpgradeIT {
             var read = ETCD + "quorate etcdctl -c prod -- get --prefix writer/ -w json";
 
             try (var writer = RecordingWriter.to(endpoints, tls)) {
-                installDuring(manager, "cluster upgrade 3.7.3 -c prod --yes");
+                installDuring(manager, "cluster upgrade 3.7.5 -c prod --yes");
                 writer.awaitProgress();
                 writer.stop();
                 assertThat(writer.losses(manager.succeed(read))).isEmpty();
@@ -95,7 +95,7 @@ class PackageUpgradeIT {
                                             .expect(0)
                                             .json(),
                                     "version"))
-                    .containsExactly("3.7.3", "3.7.3", "3.7.3");
+                    .containsExactly("3.7.5", "3.7.5", "3.7.5");
             manager.succeed("quorate backup verify -c prod --all");
         } finally {
             manager.wipe();

@@ -21,7 +21,7 @@ import java.util.Optional;
 /// Call [#reset] before each test.
 public final class Fleet {
     /// The etcd version in generated specs.
-    public static final String VERSION = "3.6.16";
+    public static final String VERSION = "3.6.18";
 
     private static final int HOSTS = 6;
 

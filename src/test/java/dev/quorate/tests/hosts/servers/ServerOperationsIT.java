@@ -64,7 +64,7 @@ class ServerOperationsIT {
                 "create",
                 "prod",
                 "-f",
-                Fleet.file(quorate, fleet.spec("prod", 3, 3).replace(Fleet.VERSION, "3.5.35")));
+                Fleet.file(quorate, fleet.spec("prod", 3, 3).replace(Fleet.VERSION, "3.5.37")));
         var cluster = quorate.cluster("prod", Fleet.VERSION);
         try (var writer = RecordingWriter.to(cluster)) {
             var command = quorate.start("cluster", "upgrade", Fleet.VERSION, "-c", "prod", "--yes");

@@ -60,7 +60,7 @@ class DaemonSoak {
             kind: EtcdCluster
             metadata: {name: prod}
             spec:
-              version: 3.6.16
+              version: 3.6.18
               members: 3
               hosts: [{name: a, local: true}, {name: b, local: true}, {name: c, local: true}]
               replacement: {grace: {dataLost: 1s}, maxPerDay: 10}
@@ -114,7 +114,7 @@ class DaemonSoak {
         clock = AdjustableClock.in(directory);
         clock.set(Duration.ofDays(-DAYS));
         QUORATE.start(clock, "cluster", "create", "-f", spec.toString()).await().expect(0);
-        cluster = QUORATE.cluster("prod", "3.6.16");
+        cluster = QUORATE.cluster("prod", "3.6.18");
     }
 
     @Test

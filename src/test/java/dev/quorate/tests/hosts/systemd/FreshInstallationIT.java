@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
 /// addresses, CAs, units and data directories.
 @Execution(ExecutionMode.SAME_THREAD)
 class FreshInstallationIT {
-    private static final String VERSION = "3.5.35";
+    private static final String VERSION = "3.5.37";
 
     @RegisterExtension final Quorate manager = Quorate.offlineForEachTest();
     @RegisterExtension final Quorate secondMachine = Quorate.offlineForEachTest();

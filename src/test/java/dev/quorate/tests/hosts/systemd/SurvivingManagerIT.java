@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 /// Loses all nodes but not the manager, which then meets an empty etcd: first on other hosts, and
 /// then on the same ones.
 class SurvivingManagerIT {
-    private static final String VERSION = "3.5.35";
+    private static final String VERSION = "3.5.37";
     private static final String RESTORE = "restore run -c prod --latest --in-place";
 
     @RegisterExtension final Quorate manager = Quorate.offlineForEachTest();

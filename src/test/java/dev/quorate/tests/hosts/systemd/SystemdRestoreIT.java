@@ -33,9 +33,9 @@ class SystemdRestoreIT extends SystemdScenario {
                     + " /etc/etcd.env /etc/main.yaml 2>&1 | sha256sum";
 
     static List<Arguments> installations() {
-        var eachStyle = List.of(arguments(Style.DEBIAN, "3.4.23"), arguments(Style.YAML, "3.7.3"));
+        var eachStyle = List.of(arguments(Style.DEBIAN, "3.4.23"), arguments(Style.YAML, "3.7.5"));
 
-        return TestTier.sampleOr(eachStyle, List.of(arguments(Style.KUBESPRAY, "3.5.35")));
+        return TestTier.sampleOr(eachStyle, List.of(arguments(Style.KUBESPRAY, "3.5.37")));
     }
 
     @ParameterizedTest

@@ -26,7 +26,7 @@ class AdoptedCertificatesIT {
         var past = Instant.now().minus(Duration.ofDays(400));
         try (var etcd =
                 UnmanagedEtcd.start(
-                        "3.6.16",
+                        "3.6.18",
                         directory.resolve("etcd"),
                         1,
                         UnmanagedEtcd.Transport.MUTUAL_TLS)) {
@@ -51,7 +51,7 @@ class AdoptedCertificatesIT {
     @Test
     void warnsBeforeServerAndPeerCertificatesExpire(@TempDir Path directory) throws Exception {
         var old = Instant.now().minus(Duration.ofDays(363));
-        try (var etcd = UnmanagedEtcd.startWithPeerTls("3.6.16", directory.resolve("etcd"), 1)) {
+        try (var etcd = UnmanagedEtcd.startWithPeerTls("3.6.18", directory.resolve("etcd"), 1)) {
             var prod = new AdoptedEtcd(quorate, etcd, directory, "--installation=kubeadm");
             assertThat(
                             quorate.succeed("certs", "status", "-o", "json")

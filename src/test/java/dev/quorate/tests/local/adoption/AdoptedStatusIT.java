@@ -34,7 +34,7 @@ import java.util.concurrent.atomic.AtomicReference;
 /// Tests that `cluster status` does not mistake a load balancer, a proxy or a refusal for an
 /// outage, and that it notices real faults.
 class AdoptedStatusIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
 
     @RegisterExtension private final Quorate quorate = Quorate.forTheClass();
     @TempDir private Path directory;

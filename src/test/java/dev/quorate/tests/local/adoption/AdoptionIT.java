@@ -486,7 +486,7 @@ class AdoptionIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.4.23", "3.5.35", "3.7.3"})
+    @ValueSource(strings = {"3.4.23", "3.5.37", "3.7.5"})
     void backsUpAndRestoresToAFileWithoutAnyEtcdBinary(String version) throws Exception {
         try (var etcd =
                 UnmanagedEtcd.start(version, directory.resolve("etcd"), 1, Transport.MUTUAL_TLS)

@@ -63,7 +63,7 @@ class CertificatesMatchEtcdctlIT {
     @BeforeAll
     static void start(@TempDir Path shared) throws Exception {
         etcdDirectory = shared;
-        etcd = UnmanagedEtcd.start("3.6.16", shared, 1, Transport.MUTUAL_TLS);
+        etcd = UnmanagedEtcd.start("3.6.18", shared, 1, Transport.MUTUAL_TLS);
     }
 
     @AfterAll
@@ -244,7 +244,7 @@ class CertificatesMatchEtcdctlIT {
         var files = new ClientCertificate(directory.resolve("server.crt"), key);
         try (var other =
                 UnmanagedEtcd.start(
-                        "3.6.16", directory.resolve("other"), 1, Transport.MUTUAL_TLS)) {
+                        "3.6.18", directory.resolve("other"), 1, Transport.MUTUAL_TLS)) {
             Files.writeString(other.caFile(), Files.readString(other.caFile()) + read("root.crt"));
             other.restartWith();
             AdoptedAccess spec = spec(other.urls().getFirst(), other.caFile(), files);

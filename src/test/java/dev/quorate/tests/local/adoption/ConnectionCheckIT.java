@@ -37,7 +37,7 @@ import java.util.stream.Stream;
 class ConnectionCheckIT {
     private static final String VERSIONS =
             "dev.quorate.tests.local.adoption.PasswordAndTlsIT#VERSIONS";
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
     private static final Instant LONG_AGO = Instant.now().minus(Duration.ofDays(400));
 
     private static UnmanagedEtcd mutual;
@@ -145,7 +145,7 @@ class ConnectionCheckIT {
     @Test
     void reportsLowestVersionDefectsUnreachableMembersAndLostQuorum() throws Exception {
         try (var etcd = UnmanagedEtcd.start("3.4.23", directory, 3, Transport.SERVER_TLS)) {
-            etcd.restart(etcd.member(1), "3.5.35");
+            etcd.restart(etcd.member(1), "3.5.37");
             var mixed = check(etcd.spec());
             assertThat(mixed.version()).hasToString("3.4.23");
             assertThat(mixed.members()).isEqualTo(3);
@@ -153,7 +153,8 @@ class ConnectionCheckIT {
                     .allMatch(text -> text.startsWith("etcd 3.4.23 has a known defect"))
                     .satisfiesExactly(
                             text -> assertThat(text).contains("fixed in 3.4.34"),
-                            text -> assertThat(text).contains("fixed in 3.4.38"));
+                            text -> assertThat(text).contains("fixed in 3.4.38"),
+                            text -> assertThat(text).contains("fixed in 3.4.44"));
 
             etcd.member(2).kill();
             etcd.member(3).kill();
@@ -189,7 +190,7 @@ class ConnectionCheckIT {
                 mutual.adoptFlags().stream().filter(flag -> !flag.startsWith("--cacert")).toList();
 
         assertThat(AdoptionProgram.run(List.of("env", "SSL_CERT_FILE=" + mutual.caFile()), flags))
-                .contains("version=3.6.16, members=1");
+                .contains("version=3.6.18, members=1");
     }
 
     @Test

@@ -35,7 +35,7 @@ import java.util.stream.Collectors;
 /// Tests which etcd binaries root copies on a machine that can download none, and as which user it
 /// runs them.
 class CopiedBinariesIT {
-    private static final EtcdTestBinaries ETCD = EtcdTestBinaries.of("3.6.16");
+    private static final EtcdTestBinaries ETCD = EtcdTestBinaries.of("3.6.18");
 
     @TempDir private Path directory;
 
@@ -137,7 +137,7 @@ class CopiedBinariesIT {
             var copy = Path.of(again.out().strip().replaceFirst(".* in ", ""));
             Files.writeString(copy.resolve("etcdutl"), "changed", StandardOpenOption.APPEND);
             assertThat(machine.run("dr", "drill", "-c", "prod").expect(13).out())
-                    .contains("etcdutl (etcd 3.6.16) has changed since it was first used");
+                    .contains("etcdutl (etcd 3.6.18) has changed since it was first used");
         }
     }
 
@@ -147,7 +147,7 @@ class CopiedBinariesIT {
         var machine = machine("");
         try (var etcd =
                 UnmanagedEtcd.start(
-                        EtcdTestBinaries.of("3.5.35").version(),
+                        EtcdTestBinaries.of("3.5.37").version(),
                         directory.resolve("etcd"),
                         1,
                         UnmanagedEtcd.Transport.PLAIN)) {

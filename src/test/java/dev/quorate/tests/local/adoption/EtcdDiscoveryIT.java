@@ -36,7 +36,7 @@ import java.util.Map;
 /// Tests discovery with real etcd processes and real file permissions. Each test has its own root
 /// directory, whose `proc` shows only that test's processes.
 class EtcdDiscoveryIT {
-    private static final EtcdTestBinaries ETCD = EtcdTestBinaries.of("3.6.16");
+    private static final EtcdTestBinaries ETCD = EtcdTestBinaries.of("3.6.18");
 
     /// Has `ca.crt`, and `server` and `client` pairs for localhost, 127.0.0.1 and ::1.
     private static Path pki;

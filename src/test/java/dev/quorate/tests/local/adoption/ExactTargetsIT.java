@@ -31,7 +31,7 @@ class ExactTargetsIT {
 
     @BeforeEach
     void start() throws Exception {
-        etcd = UnmanagedEtcd.start("3.6.16", directory.resolve("etcd"), 1, Transport.PLAIN);
+        etcd = UnmanagedEtcd.start("3.6.18", directory.resolve("etcd"), 1, Transport.PLAIN);
     }
 
     @AfterEach

@@ -25,7 +25,7 @@ import java.util.regex.Pattern;
 
 /// Tests the three ways in which IDs, revisions and signatures fit while the data differs.
 class FalseHistoryIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
 
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
     @RegisterExtension private final Quorate otherMachine = Quorate.forEachTest();

@@ -35,7 +35,7 @@ class HostileInputIT {
     void start() throws Exception {
         etcd =
                 UnmanagedEtcd.start(
-                        "3.6.16", directory.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN);
+                        "3.6.18", directory.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN);
     }
 
     @AfterEach

@@ -29,7 +29,7 @@ class MassDeletionExitIT {
     @Test
     void restoresAndAcceptsAChainWhoseBaseHasFewerKeys() throws Exception {
         try (var etcd =
-                UnmanagedEtcd.start("3.6.16", directory.resolve("etcd"), 1, Transport.PLAIN)) {
+                UnmanagedEtcd.start("3.6.18", directory.resolve("etcd"), 1, Transport.PLAIN)) {
             for (int i = 0; i < 12; i++) {
                 etcd.etcdctl("put", "old/" + i, "value");
             }
@@ -80,7 +80,7 @@ class MassDeletionExitIT {
     @Test
     void findsADeletionAfterTheBackupThatTheSearchSuggests() throws Exception {
         try (var etcd =
-                UnmanagedEtcd.start("3.6.16", directory.resolve("etcd"), 1, Transport.PLAIN)) {
+                UnmanagedEtcd.start("3.6.18", directory.resolve("etcd"), 1, Transport.PLAIN)) {
             for (int i = 0; i < 12; i++) {
                 etcd.etcdctl("put", "old/" + i, "value");
             }

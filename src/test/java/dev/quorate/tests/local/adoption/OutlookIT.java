@@ -30,7 +30,7 @@ class OutlookIT {
     void warnsInTheLastTenthOfTheCasLifetime() throws Exception {
         try (var etcd =
                 UnmanagedEtcd.start(
-                        "3.6.16",
+                        "3.6.18",
                         directory.resolve("etcd"),
                         1,
                         UnmanagedEtcd.Transport.MUTUAL_TLS)) {
@@ -39,7 +39,7 @@ class OutlookIT {
                     .doesNotContain("CaExpiring", "VersionDefect", "VersionUnsupported");
             assertThat(doctor(at(Instant.now())))
                     .containsPattern("etcd CA +OK +expires at 2")
-                    .containsPattern("etcd version +OK +3.6.16");
+                    .containsPattern("etcd version +OK +3.6.18");
 
             etcd.replaceCa(Instant.now().minus(Duration.ofDays(3650 - 200)));
             etcd.awaitReady();
@@ -76,7 +76,7 @@ class OutlookIT {
             assertThat(prod.status().expect(0).out())
                     .contains("HEALTHY")
                     .containsPattern("Note +support for etcd 3.4 end\\w+ on 2026-06-01")
-                    .containsPattern("Note +etcd 3.4.23 has 2 known defects");
+                    .containsPattern("Note +etcd 3.4.23 has 3 known defects");
             assertThat(doctor(at(Instant.parse("2026-06-01T12:00:00Z"))))
                     .containsPattern("etcd version +NOTE +support for etcd 3.4 ends on 2026-06-01")
                     .contains("upgrade etcd to 3.4.45")

@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
 
 /// Tests that Quorate follows what the owner of an adopted cluster does, without help.
 class OwnerChangesIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
     private static final String NEW_LINEAGE = "restored or re-created outside Quorate";
 
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
@@ -377,7 +377,7 @@ class OwnerChangesIT {
     @Test
     void archivesThroughCertificateRenewalAndAnUpgrade() throws Exception {
         try (var etcd =
-                UnmanagedEtcd.start("3.5.35", directory.resolve("etcd"), 1, Transport.MUTUAL_TLS)) {
+                UnmanagedEtcd.start("3.5.37", directory.resolve("etcd"), 1, Transport.MUTUAL_TLS)) {
             var prod = new AdoptedEtcd(quorate, etcd, directory);
             prod.startDaemon();
             prod.assertArchivesWrites();
@@ -388,7 +388,7 @@ class OwnerChangesIT {
             etcd.restart(etcd.member(1), VERSION);
             prod.assertArchivesWrites();
 
-            assertThat(prod.status().expect(0).out()).contains("(etcd 3.6.16, adopted)");
+            assertThat(prod.status().expect(0).out()).contains("(etcd 3.6.18, adopted)");
             assertThat(prod.lineage()).isEqualTo(lineage);
             assertThat(prod.window().path("gaps")).isEmpty();
             quorate.succeed("dr", "drill", "-c", "prod");

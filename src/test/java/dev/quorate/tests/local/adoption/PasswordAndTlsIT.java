@@ -45,7 +45,7 @@ import java.util.Optional;
 class PasswordAndTlsIT {
     /// etcd 3.4 checks credentials on other calls than later versions do.
     static final List<String> VERSIONS =
-            TestTier.sampleOr(List.of("3.4.23", "3.6.16"), EtcdTestBinaries.SUPPORTED);
+            TestTier.sampleOr(List.of("3.4.23", "3.6.18"), EtcdTestBinaries.SUPPORTED);
 
     private static final Duration DEADLINE = Duration.ofSeconds(20);
     private static final String LEAF = "basicConstraints=CA:FALSE";
@@ -196,7 +196,7 @@ class PasswordAndTlsIT {
         OpenSsl.run(directory, "genrsa -out rsa.key 2048");
         var server = OpenSsl.sign(directory, "rsa", "first", "subjectAltName=IP:127.0.0.1");
         try (var etcd =
-                UnmanagedEtcd.start("3.6.16", directory.resolve("etcd"), 1, Transport.SERVER_TLS)) {
+                UnmanagedEtcd.start("3.6.18", directory.resolve("etcd"), 1, Transport.SERVER_TLS)) {
             Files.write(directory.resolve("etcd/server.crt"), Files.readAllBytes(server));
             Files.write(
                     directory.resolve("etcd/server.key"),
@@ -215,7 +215,7 @@ class PasswordAndTlsIT {
         var hasIpv6 = NetworkInterface.getByInetAddress(InetAddress.ofLiteral("::1")) != null;
         Assumptions.assumeTrue(hasIpv6, "this machine has no IPv6 loopback address");
         try (var etcd =
-                UnmanagedEtcd.start("3.6.16", directory, 1, Transport.MUTUAL_TLS).enableAuth()) {
+                UnmanagedEtcd.start("3.6.18", directory, 1, Transport.MUTUAL_TLS).enableAuth()) {
             assertAllWork(
                     new Endpoint("localhost", etcd.endpoints().getFirst().port()),
                     etcd.credentials());
@@ -306,7 +306,7 @@ class PasswordAndTlsIT {
 
     @Test
     void logsInOnceForManyCalls() throws Exception {
-        try (var etcd = UnmanagedEtcd.start("3.6.16", directory, 1, Transport.PLAIN).enableAuth();
+        try (var etcd = UnmanagedEtcd.start("3.6.18", directory, 1, Transport.PLAIN).enableAuth();
                 var client = new GrpcEtcd(etcd.credentials())) {
             var endpoint = etcd.endpoints().getFirst();
             var before = logins(etcd);

@@ -33,7 +33,7 @@ import java.util.function.Function;
 
 /// Tests the preflight where it needs no test hosts. `InPlaceDriverContract` tests each target.
 class PreflightIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
 
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
     @TempDir private Path directory;
@@ -77,7 +77,7 @@ class PreflightIT {
         }
 
         assertThat(offline.run("cluster", "status", "-c", "prod").out().replaceAll("\\s+", " "))
-                .contains("HEALTHY", "restore in place: not ready", "etcd 3.6.16 is not installed");
+                .contains("HEALTHY", "restore in place: not ready", "etcd 3.6.18 is not installed");
         offline.succeed("backup", "now", "-c", "prod");
         offline.run("restore run -c prod --latest --as copy --local 1 --dry-run".split(" "))
                 .expectRefusal(5, "cannot find or install etcd");

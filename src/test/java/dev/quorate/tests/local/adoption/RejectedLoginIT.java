@@ -33,7 +33,7 @@ class RejectedLoginIT {
 
     /// etcd 3.4 returns its status without a login, and 3.6 does not.
     @ParameterizedTest
-    @ValueSource(strings = {"3.4.23", "3.6.16"})
+    @ValueSource(strings = {"3.4.23", "3.6.18"})
     void endsTheWaitForTheMembers(String version) throws Exception {
         try (var etcd =
                 UnmanagedEtcd.start(version, directory.resolve("etcd"), 1, Transport.PLAIN)

@@ -317,7 +317,7 @@ class SecondAdoptionIT {
     }
 
     private UnmanagedEtcd startEtcd(String name) throws IOException {
-        return UnmanagedEtcd.start("3.6.16", directory.resolve(name), 1, Transport.PLAIN);
+        return UnmanagedEtcd.start("3.6.18", directory.resolve(name), 1, Transport.PLAIN);
     }
 
     private String url() {

@@ -45,7 +45,7 @@ public final class SnapshotComparison {
     /// @param options of etcdctl, such as `--user`
     public static List<JsonNode> keysIn(Path snapshot, Path scratch, String... options)
             throws IOException, InterruptedException {
-        var etcd = EtcdTestBinaries.of("3.6.16");
+        var etcd = EtcdTestBinaries.of("3.6.18");
         var data = Files.createTempDirectory(scratch, "data").toString();
         var client = "http://127.0.0.1:" + TestPorts.free();
         output(

@@ -257,7 +257,7 @@ class StatelessDaemonIT {
             adopt().expect(0);
             put(etcd);
             quorate.succeed("backup", "now", "-c", "prod");
-            var bundled = EtcdTestBinaries.of("3.7.3").directory();
+            var bundled = EtcdTestBinaries.of("3.7.5").directory();
             var container =
                     new InProcessCli(
                             quorate.stateRoot(),
@@ -275,7 +275,7 @@ class StatelessDaemonIT {
                                     bundled.toString()));
 
             assertThat(container.succeed("dr", "drill", "-c", "prod").out())
-                    .contains("Drill passed", "on etcd 3.7.3 and verified 1 key");
+                    .contains("Drill passed", "on etcd 3.7.5 and verified 1 key");
         }
     }
 
@@ -416,7 +416,7 @@ class StatelessDaemonIT {
     private UnmanagedEtcd startEtcd() throws IOException, InterruptedException {
         var etcd =
                 UnmanagedEtcd.start(
-                        "3.6.16", directory.resolve("etcd"), 1, UnmanagedEtcd.Transport.MUTUAL_TLS);
+                        "3.6.18", directory.resolve("etcd"), 1, UnmanagedEtcd.Transport.MUTUAL_TLS);
         mount(etcd.enableAuth());
         return etcd;
     }

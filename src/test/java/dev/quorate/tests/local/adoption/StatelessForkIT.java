@@ -91,7 +91,7 @@ class StatelessForkIT {
     }
 
     private UnmanagedEtcd etcd(String name) throws IOException {
-        return UnmanagedEtcd.start("3.6.16", directory.resolve(name), 1, Transport.PLAIN);
+        return UnmanagedEtcd.start("3.6.18", directory.resolve(name), 1, Transport.PLAIN);
     }
 
     private String key() {

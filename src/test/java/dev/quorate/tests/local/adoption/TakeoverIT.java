@@ -53,7 +53,7 @@ class TakeoverIT {
     @BeforeEach
     void start() throws Exception {
         store = Files.createDirectories(directory.resolve("store"));
-        etcd = UnmanagedEtcd.start("3.6.16", directory.resolve("etcd"), 1, Transport.PLAIN);
+        etcd = UnmanagedEtcd.start("3.6.18", directory.resolve("etcd"), 1, Transport.PLAIN);
         etcd.etcdctl("put", "key", "first");
     }
 
@@ -363,7 +363,7 @@ class TakeoverIT {
 
     @Test
     void doesNotOverwriteTheEscrowOfAManagedCluster() throws Exception {
-        old.create("prod", 1, "3.6.16");
+        old.create("prod", 1, "3.6.18");
         var spec = Files.readString(old.stateRoot().resolve("clusters/prod/cluster.yaml"));
         var copy =
                 Files.writeString(

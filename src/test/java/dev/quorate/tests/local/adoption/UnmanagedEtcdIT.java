@@ -14,7 +14,7 @@ import java.nio.file.Path;
 class UnmanagedEtcdIT {
     @Test
     void performsTheActionsOfAnOwner(@TempDir Path directory) throws Exception {
-        try (var etcd = UnmanagedEtcd.start("3.5.35", directory, 1, Transport.MUTUAL_TLS)) {
+        try (var etcd = UnmanagedEtcd.start("3.5.37", directory, 1, Transport.MUTUAL_TLS)) {
             var snapshot = directory.resolve("snapshot.db");
             etcd.etcdctl("put", "key", "saved");
             etcd.etcdctl("snapshot", "save", snapshot.toString());
@@ -23,9 +23,9 @@ class UnmanagedEtcdIT {
 
             etcd.restore(snapshot);
             etcd.replaceCa();
-            etcd.restart(etcd.member(1), "3.6.16");
+            etcd.restart(etcd.member(1), "3.6.18");
             etcd.advertise(etcd.member(1), "https://127.0.0.1:1");
-            assertThat(etcd.etcdctl("endpoint", "status")).contains("3.6.16");
+            assertThat(etcd.etcdctl("endpoint", "status")).contains("3.6.18");
             assertThat(etcd.etcdctl("member", "list")).contains("https://127.0.0.1:1,");
 
             etcd.addMember();

@@ -70,7 +70,7 @@ class ChecklistIT {
 
     @Test
     void thePrintedStepsRemoveEveryNote() throws Exception {
-        quorate.create("prod", 1, "3.6.16");
+        quorate.create("prod", 1, "3.6.18");
         var operator =
                 new ChecklistOperator(
                         quorate,
@@ -120,7 +120,7 @@ class ChecklistIT {
 
     @Test
     void failsForAClusterWhoseDataIsGone() throws Exception {
-        var cluster = quorate.create("prod", 1, "3.6.16");
+        var cluster = quorate.create("prod", 1, "3.6.18");
         assertThat(quorate.run("doctor", "-c", "prod").out()).containsPattern("cluster status +OK");
 
         cluster.process("local-1").kill();
@@ -133,7 +133,7 @@ class ChecklistIT {
     @Test
     void notesAnOutdatedKitUntilItIsUpdated() throws Exception {
         String store = "--store=file://" + Files.createDirectory(directory.resolve("store"));
-        quorate.succeed("cluster", "create", "prod", "--local=1", "--etcd-version=3.6.16", store);
+        quorate.succeed("cluster", "create", "prod", "--local=1", "--etcd-version=3.6.18", store);
         var operator =
                 new ChecklistOperator(quorate, directory, Map.of("FILE", "prod.kit"), _ -> false);
         operator.follow("recovery kit");

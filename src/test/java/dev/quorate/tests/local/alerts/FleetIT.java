@@ -26,7 +26,7 @@ class FleetIT {
             kind: EtcdCluster
             metadata: {name: %s, labels: {team: %s}}
             spec:
-              version: 3.6.16
+              version: 3.6.18
               members: 1
               hosts: [{name: a, local: true}]
               etcd: {flags: {snapshot-count: 5000}}

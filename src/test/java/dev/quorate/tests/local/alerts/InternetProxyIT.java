@@ -58,7 +58,7 @@ class InternetProxyIT {
     /// A heartbeat also shows that the daemon has probed and backed up the cluster.
     @Test
     void daemonSendsOnlySlackAndTheHeartbeatThroughTheProxy() throws Exception {
-        quorate.create("prod", 1, "3.6.16");
+        quorate.create("prod", 1, "3.6.18");
         quorate.succeed("cluster", "pause", "prod", "--reason", "test", "--yes");
 
         quorate.startThrough(withProxy(proxy.url()), "daemon", "run", "--listen", "off");

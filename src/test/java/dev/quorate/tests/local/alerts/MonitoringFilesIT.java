@@ -59,7 +59,7 @@ class MonitoringFilesIT {
         }
         queries.addAll(matches("\\b((?:etcd|grpc_server)_\\w+)", rules("etcd")));
         try (var stack = new MonitoringStack(directory)) {
-            var cluster = quorate.create("prod", 3, "3.6.16");
+            var cluster = quorate.create("prod", 3, "3.6.18");
             var endpoint = cluster.endpoints().getFirst();
             var spec = cluster.directory().resolve("cluster.yaml");
             Files.writeString(spec, Files.readString(spec) + "  objectives: {rpo: 1m}\n");

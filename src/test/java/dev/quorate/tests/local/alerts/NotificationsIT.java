@@ -59,7 +59,7 @@ class NotificationsIT {
         try (var stack = new MonitoringStack(directory);
                 var hung = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
             stack.startAlertmanager(receiver);
-            var cluster = quorate.create("prod", 3, "3.6.16");
+            var cluster = quorate.create("prod", 3, "3.6.18");
             configure(
                     """
                     notifications:
@@ -132,7 +132,7 @@ class NotificationsIT {
                 var down = new Receiver()) {
             stack.startAlertmanager(receiver);
             down.respondWith(503);
-            quorate.create("prod", 1, "3.6.16");
+            quorate.create("prod", 1, "3.6.18");
             configure(
                     "notifications: [{webhook: {url: '%s'}}, {alertmanager: {urls: ['%s']}}]",
                     down.url("/s3cret"), stack.alertmanagerUrl());
@@ -188,7 +188,7 @@ class NotificationsIT {
 
     @Test
     void destructionRaisesAnAlertOnlyAfterItsCommandHasExited() throws Exception {
-        var cluster = quorate.create("prod", 1, "3.6.16");
+        var cluster = quorate.create("prod", 1, "3.6.18");
         configure("notifications: [{webhook: {url: '%s'}}]", receiver.url("/hook"));
         pause();
         quorate.start("daemon", "run", "--listen", "off");
@@ -209,7 +209,7 @@ class NotificationsIT {
 
     @Test
     void heartbeatStopsWhileTheRpoIsMissedOrWithoutAnObjectiveWhileBackupsFail() throws Exception {
-        var spec = quorate.create("prod", 1, "3.6.16").directory().resolve("cluster.yaml");
+        var spec = quorate.create("prod", 1, "3.6.18").directory().resolve("cluster.yaml");
         var plain = Files.readString(spec);
         configure(
                 "notifications: [{webhook: {url: '%s'}}]\nheartbeat: {url: '%s', every: 1s}",
@@ -239,8 +239,8 @@ class NotificationsIT {
     @Test
     void permanentArchiveFailureSurvivesRetriesAndARestart() throws Exception {
         var record =
-                quorate.create("prod", 1, "3.6.16").directory().resolve("records/archiver.json");
-        quorate.create("other", 1, "3.6.16");
+                quorate.create("prod", 1, "3.6.18").directory().resolve("records/archiver.json");
+        quorate.create("other", 1, "3.6.18");
         quorate.succeed("backup", "now", "-c", "other");
         var store = quorate.stateRoot().resolve("store");
         Files.move(store.resolve("other"), store.resolve("prod"));
@@ -261,7 +261,7 @@ class NotificationsIT {
 
     @Test
     void reportsThatAClusterWithAnInvalidSpecIsNotMonitored() throws Exception {
-        var spec = quorate.create("prod", 1, "3.6.16").directory().resolve("cluster.yaml");
+        var spec = quorate.create("prod", 1, "3.6.18").directory().resolve("cluster.yaml");
         var valid = Files.readString(spec);
         configure(
                 "notifications: [{webhook: {url: '%s'}}, {command: [/bin/false]}]",
@@ -294,7 +294,7 @@ class NotificationsIT {
 
     @Test
     void maintenanceSendsNothingAndAReplacementIsOneIncident() throws Exception {
-        var cluster = quorate.create("prod", 3, "3.6.16");
+        var cluster = quorate.create("prod", 3, "3.6.18");
         configure(
                 "notifications: [{webhook: {url: '%s'}}]\nheartbeat: {url: '%s', every: 1s}",
                 receiver.url("/hook"), receiver.url("/ping"));
@@ -331,7 +331,7 @@ class NotificationsIT {
 
     @Test
     void massDeletionIsSentOnceWithACommandThatFindsIt() throws Exception {
-        quorate.create("prod", 1, "3.6.16");
+        quorate.create("prod", 1, "3.6.18");
         putKeys(120);
         configure(
                 """

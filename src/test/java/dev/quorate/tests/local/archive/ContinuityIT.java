@@ -35,7 +35,7 @@ import java.util.stream.IntStream;
 /// Checks that every acknowledged write is archived at its revision, without gaps, when members,
 /// connections or the archiver fail.
 class ContinuityIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
     private static final int CUTS = 40;
     private static final int MEBIBYTE = 1 << 20;
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
@@ -48,7 +48,7 @@ class ContinuityIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.4.23", "3.5.35", "3.7.3"})
+    @ValueSource(strings = {"3.4.23", "3.5.37", "3.7.5"})
     void archivesEveryKindOfChangeOnOtherVersions(String version) throws Exception {
         everyKindOfChange(version);
     }

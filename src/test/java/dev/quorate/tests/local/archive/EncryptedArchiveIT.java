@@ -25,7 +25,7 @@ import java.util.List;
 /// Checks that an encrypted archive is written and resumed without an identity, and that recipients
 /// can read it using only the tools listed in `docs/reference/formats.md`.
 class EncryptedArchiveIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
 
     @TempDir private Path root;
     private Shell shell;

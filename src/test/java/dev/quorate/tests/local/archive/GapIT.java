@@ -34,7 +34,7 @@ import java.util.concurrent.TimeUnit;
 /// Checks that the archiver recovers from kills, store outages, compactions and rollbacks, and that
 /// it records a gap for the revisions it cannot archive.
 class GapIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
 
     private static final int HEAP_MEBIBYTES = 64;
 

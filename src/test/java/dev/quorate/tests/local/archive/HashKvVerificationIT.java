@@ -38,11 +38,11 @@ class HashKvVerificationIT {
 
     @Test
     void snapshotAndChangesMatchHashKvOfTwoMembers() throws Exception {
-        verifyOn("3.6.16");
+        verifyOn("3.6.18");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.4.23", "3.5.35", "3.7.3"})
+    @ValueSource(strings = {"3.4.23", "3.5.37", "3.7.5"})
     void snapshotAndChangesMatchHashKvOnOtherVersions(String version) throws Exception {
         verifyOn(version);
     }

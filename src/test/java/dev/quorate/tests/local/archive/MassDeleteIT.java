@@ -21,7 +21,7 @@ class MassDeleteIT {
 
     @Test
     void archivesTheDeletionsThroughTheSameWatch() throws Exception {
-        try (var bench = ArchiveFixture.start(root, "3.6.16", 1);
+        try (var bench = ArchiveFixture.start(root, "3.6.18", 1);
                 var writes = PodWrites.to(bench.endpoints().getFirst(), bench.cluster.tls())) {
             writes.create("/registry/events/", KEYS);
             var archiver = bench.archiver();

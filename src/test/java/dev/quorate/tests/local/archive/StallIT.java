@@ -31,7 +31,7 @@ import java.util.stream.IntStream;
 /// Tests a watch that is open but delivers little or nothing. The archiver's clock advances while
 /// it waits for the watch.
 class StallIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
     private static final int STEP_SECONDS = 5;
 
     @TempDir private Path root;

@@ -33,7 +33,7 @@ import java.util.function.BooleanSupplier;
 
 /// Crashes operations at a given journal line and then repeats them.
 final class CrashSweep {
-    static final String VERSION = "3.6.16";
+    static final String VERSION = "3.6.18";
     private static final Duration DEADLINE = Duration.ofMinutes(2);
     private static final int HEALS_PER_DAY = 24;
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);

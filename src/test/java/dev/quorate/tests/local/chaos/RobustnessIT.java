@@ -38,8 +38,8 @@ import java.util.Random;
 @Tag("explore")
 class RobustnessIT {
     private static final String NAME = "judged";
-    private static final String OLD = "3.6.16";
-    private static final String NEW = "3.7.3";
+    private static final String OLD = "3.6.18";
+    private static final String NEW = "3.7.5";
     private static final Duration DEADLINE = Duration.ofMinutes(3);
 
     /// The time between two operations, which is not counted for either.

@@ -57,7 +57,7 @@ class DashboardIT {
     @BeforeAll
     static void deleteKeys() throws Exception {
         var port = TestPorts.free();
-        cluster = QUORATE.create("shop", 3, "3.6.16");
+        cluster = QUORATE.create("shop", 3, "3.6.18");
         etcdctl("put", HOSTILE + "key", VALUE);
         etcdctl("put", SPACED, VALUE);
         etcdctl("put", "/long/" + "k".repeat(3000), VALUE);

@@ -42,7 +42,7 @@ class LargeDeletionIT {
     @Test
     void theDaemonAnswersOrRefusesAndKeepsArchiving() throws Exception {
         int port = TestPorts.free();
-        CreatedCluster cluster = QUORATE.create("shop", 1, "3.6.16");
+        CreatedCluster cluster = QUORATE.create("shop", 1, "3.6.18");
         QUORATE.succeed("backup", "now", "-c", "shop");
         RunningCommand daemon = QUORATE.start("daemon", "run", "--listen", "127.0.0.1:" + port);
         var api = new ApiClient(port, QUORATE.succeed("ui", "--token").out().strip(), "shop");

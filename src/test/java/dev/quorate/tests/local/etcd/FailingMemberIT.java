@@ -54,7 +54,7 @@ class FailingMemberIT {
 
     @BeforeAll
     static void start() throws IOException {
-        cluster = EtcdProcesses.start(EtcdTestBinaries.of("3.6.16"), root, 3);
+        cluster = EtcdProcesses.start(EtcdTestBinaries.of("3.6.18"), root, 3);
     }
 
     @AfterAll

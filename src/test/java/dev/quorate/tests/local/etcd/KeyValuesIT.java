@@ -70,7 +70,7 @@ class KeyValuesIT {
 
     @Test
     void readsAllKeysPageByPage(@TempDir Path directory) throws Exception {
-        try (var cluster = EtcdProcesses.start(EtcdTestBinaries.of("3.6.16"), directory, 1);
+        try (var cluster = EtcdProcesses.start(EtcdTestBinaries.of("3.6.18"), directory, 1);
                 var keys = KeyValueClient.of(endpoints(cluster), cluster.tls(), DEADLINE);
                 var ranges =
                         new RangeReader(endpoints(cluster).getFirst(), cluster.tls(), DEADLINE)) {
@@ -105,7 +105,7 @@ class KeyValuesIT {
 
     @Test
     void readsThePagesOfAPrefix(@TempDir Path directory) throws Exception {
-        try (var cluster = EtcdProcesses.start(EtcdTestBinaries.of("3.6.16"), directory, 1);
+        try (var cluster = EtcdProcesses.start(EtcdTestBinaries.of("3.6.18"), directory, 1);
                 var client =
                         new PrefixClient(
                                 KeyValueClient.of(endpoints(cluster), cluster.tls(), DEADLINE),
@@ -129,7 +129,7 @@ class KeyValuesIT {
     @Test
     void callsToFrozenOrUnreachableMemberFail(@TempDir Path directory) throws Exception {
         var deadline = Duration.ofSeconds(2);
-        try (var cluster = EtcdProcesses.start(EtcdTestBinaries.of("3.6.16"), directory, 1);
+        try (var cluster = EtcdProcesses.start(EtcdTestBinaries.of("3.6.18"), directory, 1);
                 var keys = KeyValueClient.of(endpoints(cluster), cluster.tls(), deadline);
                 var unreachable =
                         KeyValueClient.of(

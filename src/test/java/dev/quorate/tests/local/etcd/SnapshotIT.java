@@ -41,7 +41,7 @@ class SnapshotIT {
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = EtcdProcesses.start(EtcdTestBinaries.of("3.6.16"), root, 1);
+        cluster = EtcdProcesses.start(EtcdTestBinaries.of("3.6.18"), root, 1);
         var random = new Random(1);
         var value = new byte[VALUE_BYTES];
         try (var keys =

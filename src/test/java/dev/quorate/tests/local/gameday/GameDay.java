@@ -36,7 +36,7 @@ public final class GameDay implements AutoCloseable {
     private static final String ESCROW_KEY =
             "AGE-SECRET-KEY-15RQHCLQ9TE9UAJNAVPVM4D0JNEWPQXQZQS3Z2TLDNKR8SXA3EWLQ6WHRKS";
 
-    private static final String NEWER = "3.7.3";
+    private static final String NEWER = "3.7.5";
 
     private final Scenario scenario;
     private final Site site;

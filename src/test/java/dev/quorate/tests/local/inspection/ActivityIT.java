@@ -98,7 +98,7 @@ class ActivityIT {
 
     @Test
     void recordsHistoryAcrossKillAndPlansRestoreOfDeletedKeys() throws Exception {
-        quorate.create(NAME, 1, "3.6.16");
+        quorate.create(NAME, 1, "3.6.18");
         var daemon = quorate.start("daemon", "run", "--listen", "off");
         var activity = services().activity(AgeIdentities.NONE);
         try (var cluster = services().clusters().open(NAME);
@@ -167,7 +167,7 @@ class ActivityIT {
 
     @Test
     void revertOfADeletionLeavesAnUnrelatedDeletionAndAnUpdateJustBeforeIt() throws Exception {
-        quorate.create(NAME, 1, "3.6.16");
+        quorate.create(NAME, 1, "3.6.18");
         quorate.start("daemon", "run", "--listen", "off");
         var activity = services().activity(AgeIdentities.NONE);
         try (var cluster = services().clusters().open(NAME);
@@ -181,7 +181,7 @@ class ActivityIT {
             keys.delete("/unrelated");
             keys.delete("/app/old");
             long updated = keys.put("/app/a", "newer".getBytes(UTF_8));
-            CreatedCluster dev = quorate.cluster(NAME, "3.6.16");
+            CreatedCluster dev = quorate.cluster(NAME, "3.6.18");
             dev.etcdctl(dev.endpoints().getFirst(), "del", "--prefix", "/app/");
             awaitArchived(cluster, updated + 1);
             until(() -> total(activity, Writes::deletes), deletes -> deletes == 5);
@@ -202,7 +202,7 @@ class ActivityIT {
 
     @Test
     void plansForAllBurstsOfAnIncident() throws Exception {
-        quorate.create(NAME, 1, "3.6.16");
+        quorate.create(NAME, 1, "3.6.18");
         quorate.start("daemon", "run", "--listen", "off");
         var activity = services().activity(AgeIdentities.NONE);
         try (var cluster = services().clusters().open(NAME);

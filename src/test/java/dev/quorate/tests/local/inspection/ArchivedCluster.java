@@ -35,7 +35,7 @@ import java.util.List;
 /// Runs a cluster created through the CLI, with an in-process archiver.
 final class ArchivedCluster implements AutoCloseable {
     static final String NAME = "dev";
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
     private static final Duration DEADLINE = Duration.ofSeconds(60);
 
     final InProcessCli quorate;

@@ -23,7 +23,7 @@ import java.util.UUID;
 
 /// Tests drills that are killed or whose scratch cluster does not match the backup.
 class DrillIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
 
     /// Root runs etcdutl as another user, who can read only this directory.
     private static final Path PUBLIC = Path.of("/tmp", "drill-tool-" + UUID.randomUUID());

@@ -81,7 +81,7 @@ public record EncryptionFixture(
                 kind: EtcdCluster
                 metadata: {name: %s}
                 spec:
-                  version: 3.6.16
+                  version: 3.6.18
                   members: %d
                   hosts:
                 %s

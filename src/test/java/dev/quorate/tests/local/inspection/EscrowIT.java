@@ -59,7 +59,7 @@ class EscrowIT {
     void recoversManagerAndClusterAfterTotalLoss() throws Exception {
         create();
         // This client keeps the certificate that the lost manager issued.
-        var client = quorate.cluster("dev", "3.6.16");
+        var client = quorate.cluster("dev", "3.6.18");
         var endpoint = client.endpoints().getFirst();
         client.etcdctl(endpoint, "put", "key", "value");
         run(old, "backup now -c dev").expect(0);
@@ -175,7 +175,7 @@ class EscrowIT {
 
     /// Runs the daemon until it has archived a new key, and escrowed the archive's chain key.
     private void archive(String key) throws Exception {
-        var client = quorate.cluster("dev", "3.6.16");
+        var client = quorate.cluster("dev", "3.6.18");
         var daemon = quorate.start("daemon", "run", "--listen", "off");
         var log = "backup log -c dev --key %s --identity %s".formatted(key, keys.identity());
         assertThat(
@@ -238,7 +238,7 @@ class EscrowIT {
     void recoversTrustedAdoptedClustersAndListsOthers() throws Exception {
         try (var etcd =
                 UnmanagedEtcd.start(
-                        "3.6.16",
+                        "3.6.18",
                         Files.createDirectory(root.resolve("etcd")),
                         1,
                         UnmanagedEtcd.Transport.MUTUAL_TLS)) {

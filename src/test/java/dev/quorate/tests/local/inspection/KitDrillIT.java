@@ -47,9 +47,9 @@ class KitDrillIT {
     /// A kit needs a store outside the state directory.
     private CreatedCluster create() throws IOException {
         Path store = Files.createDirectory(root.resolve("store"));
-        run("cluster create -c dev --local 1 --etcd-version 3.6.16 --store file://" + store)
+        run("cluster create -c dev --local 1 --etcd-version 3.6.18 --store file://" + store)
                 .expect(0);
-        return quorate.cluster("dev", "3.6.16");
+        return quorate.cluster("dev", "3.6.18");
     }
 
     private Path issueKit() {

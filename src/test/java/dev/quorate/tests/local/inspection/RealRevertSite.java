@@ -40,7 +40,7 @@ import java.util.stream.Stream;
 
 /// Lets a revert and its cluster's clients run on one real member, with a real daemon.
 final class RealRevertSite implements RevertSite, AutoCloseable {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
     private static final Duration DEADLINE = Duration.ofSeconds(60);
 
     private final Quorate quorate;

@@ -107,7 +107,7 @@ class LenientInputIT {
     }
 
     private UnmanagedEtcd start(UnmanagedEtcd.Transport transport) throws Exception {
-        return UnmanagedEtcd.start("3.6.16", directory.resolve("etcd"), 1, transport);
+        return UnmanagedEtcd.start("3.6.18", directory.resolve("etcd"), 1, transport);
     }
 
     /// Passes the text in a file, so that the locale of this JVM does not matter.

@@ -31,7 +31,7 @@ class CaRotationIT {
 
     @Test
     void replacesTheCasUnderLoad() throws Exception {
-        rotateUnderLoad(quorate.create("prod", 3, "3.6.16"), false);
+        rotateUnderLoad(quorate.create("prod", 3, "3.6.18"), false);
     }
 
     @Test
@@ -75,7 +75,7 @@ class CaRotationIT {
 
     @Test
     void rollbackWithdrawsTrustFromTheNewCa() throws Exception {
-        var cluster = quorate.create("prod", 3, "3.6.16");
+        var cluster = quorate.create("prod", 3, "3.6.18");
         var old = issue("old");
         quorate.succeed("member", "stop", "prod-2", "-c", "prod", "--yes");
         rotate("start", "--yes").expectRefusal(6, "members are unhealthy: prod-2");
@@ -92,7 +92,7 @@ class CaRotationIT {
 
     @Test
     void replacesExpiredCasAndKeepsTheData() throws Exception {
-        var cluster = quorate.create("prod", 3, "3.6.16");
+        var cluster = quorate.create("prod", 3, "3.6.18");
         try (var writer = RecordingWriter.to(cluster)) {
             writer.stop();
             cluster.memberProcesses().forEach(MemberProcess::kill);

@@ -29,7 +29,7 @@ class CertificateRenewalIT {
 
     @Test
     void renewalUpdatesAllListenersWithoutLosingWrites() throws Exception {
-        var cluster = quorate.create("renewed", 3, "3.6.16");
+        var cluster = quorate.create("renewed", 3, "3.6.18");
         var before = serials(certificates("renewed"));
         var processes = cluster.memberProcesses();
         try (var writer = RecordingWriter.to(cluster)) {
@@ -57,7 +57,7 @@ class CertificateRenewalIT {
 
     @Test
     void daemonRenewsExpiringCertificates() throws Exception {
-        var cluster = quorate.create("aged", 1, "3.6.16");
+        var cluster = quorate.create("aged", 1, "3.6.18");
         issueExpiringCertificates("aged");
         var before = serials(certificates("aged"));
         var processes = cluster.memberProcesses();

@@ -18,7 +18,7 @@ class ClusterCreateIT {
 
     @Test
     void refusedCreationSucceedsAfterTheDataDirectoryIsCorrected() throws Exception {
-        var first = quorate.create("first", 1, "3.6.16");
+        var first = quorate.create("first", 1, "3.6.18");
         quorate.succeed("backup", "now", "-c", "first");
         var taken = first.dataDirectory("local-1");
 
@@ -48,20 +48,20 @@ class ClusterCreateIT {
         quorate.succeed(restore);
 
         for (var name : new String[] {"first", "second", "third"}) {
-            var status = quorate.cluster(name, "3.6.16").status();
+            var status = quorate.cluster(name, "3.6.18").status();
             assertThat(status.path("health").asString()).as(name).isEqualTo("healthy");
         }
     }
 
     @Test
     void refusesToResumeInterruptedCreationWithADifferentSpec() throws Exception {
-        var cluster = quorate.cluster("begun", "3.6.16");
+        var cluster = quorate.cluster("begun", "3.6.18");
         var first = quorate.start("cluster", "create", "begun", "--local", "1");
         assertThat(first.awaitCondition(() -> cluster.journalLines() > 2)).isTrue();
         first.kill();
 
         quorate.run("cluster", "create", "begun", "--local", "3")
-                .expectRefusal(6, "(1 member, etcd 3.6.16)", "quorate cluster destroy -c begun");
+                .expectRefusal(6, "(1 member, etcd 3.6.18)", "quorate cluster destroy -c begun");
         quorate.succeed("cluster", "create", "begun", "--local", "1");
 
         assertThat(cluster.status().path("quorum").path("voters").asInt()).isEqualTo(1);
@@ -75,7 +75,7 @@ class ClusterCreateIT {
                 kind: EtcdCluster
                 metadata: {name: %s}
                 spec:
-                  version: 3.6.16
+                  version: 3.6.18
                   members: 1
                   hosts:
                     - {name: one, address: 127.0.0.1, local: true, clientPort: %d, peerPort: %d, dataDir: %s}

@@ -26,7 +26,7 @@ import java.util.regex.Pattern;
 
 /// Follows the guide to a company's CA, with clients that trust only the company's root.
 class CompanyCaIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
     private static final String NEW_KEY = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";
     private static final String MEMBERS_ADDRESS = "127.0.0.1";
 

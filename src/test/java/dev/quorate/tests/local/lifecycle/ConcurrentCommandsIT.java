@@ -13,7 +13,7 @@ class ConcurrentCommandsIT {
 
     @Test
     void secondCommandReportsLockOwnerOrWaitsForLock() throws Exception {
-        var cluster = quorate.create("held", 1, "3.6.16");
+        var cluster = quorate.create("held", 1, "3.6.18");
         var lines = cluster.journalLines();
         var first = quorate.start("cluster", "scale", "3", "-c", "held", "--yes");
         assertThat(first.awaitCondition(() -> cluster.journalLines() > lines)).isTrue();
@@ -50,7 +50,7 @@ class ConcurrentCommandsIT {
         one.await().expect(0);
         other.await().expect(0);
 
-        assertThat(quorate.cluster("one", "3.6.16").endpoints())
-                .doesNotContainAnyElementsOf(quorate.cluster("other", "3.6.16").endpoints());
+        assertThat(quorate.cluster("one", "3.6.18").endpoints())
+                .doesNotContainAnyElementsOf(quorate.cluster("other", "3.6.18").endpoints());
     }
 }

@@ -34,7 +34,7 @@ class EndpointsHookIT {
 
     @BeforeEach
     void createClusterAndHook() throws IOException {
-        cluster = quorate.create("prod", 3, "3.6.16");
+        cluster = quorate.create("prod", 3, "3.6.18");
         calls = quorate.stateRoot().resolve("calls");
         broken = quorate.stateRoot().resolve("broken");
         var script =

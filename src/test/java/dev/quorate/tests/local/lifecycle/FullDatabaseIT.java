@@ -32,7 +32,7 @@ class FullDatabaseIT {
     static void create(@TempDir Path directory) throws Exception {
         var file = Files.writeString(directory.resolve("full.yaml"), specification());
         QUORATE.succeed("cluster", "create", "full", "-f", file.toString());
-        cluster = QUORATE.cluster("full", "3.6.16");
+        cluster = QUORATE.cluster("full", "3.6.18");
         QUORATE.succeed("etcdctl", "-c", "full", "--", "put", "kept", "1");
     }
 
@@ -92,7 +92,7 @@ class FullDatabaseIT {
         kind: EtcdCluster
         metadata: {name: full}
         spec:
-          version: 3.6.16
+          version: 3.6.18
           members: 1
           hosts:
             - {name: local-1, local: true, address: 127.0.0.1, clientPort: %d, peerPort: %d, dataDir: %s}

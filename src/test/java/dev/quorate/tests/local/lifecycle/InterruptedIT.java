@@ -30,7 +30,7 @@ class InterruptedIT {
 
     @Test
     void interruptedCreationPrintsCommandToResume() throws Exception {
-        var cluster = quorate.cluster("typed", "3.6.16");
+        var cluster = quorate.cluster("typed", "3.6.18");
         var command = "quorate cluster create typed --local 1";
         var typing = startInTerminal(command);
         await(typing, () -> cluster.journalLines() > 2);
@@ -44,7 +44,7 @@ class InterruptedIT {
     /// The backup store accepts the connection but never responds.
     @Test
     void interruptedBackupReportsThatNoBackupWasCreated() throws Exception {
-        quorate.create("kept", 1, "3.6.16");
+        quorate.create("kept", 1, "3.6.18");
         try (var store = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             store.setSoTimeout(Math.toIntExact(DEADLINE.toMillis()));
             var command =

@@ -37,7 +37,7 @@ class InvalidCertificatesIT {
 
     @Test
     void suggestedRenewalRepairsMemberAndClientCertificates() throws Exception {
-        quorate.create("dev", 1, "3.6.16");
+        quorate.create("dev", 1, "3.6.18");
 
         issueMembers(ahead);
         issueOwn(ahead);
@@ -53,7 +53,7 @@ class InvalidCertificatesIT {
 
     @Test
     void clusterWhoseCertificatesExpiredWhileItWasDownStartsAfterRenewal() throws Exception {
-        var cluster = quorate.create("dev", 3, "3.6.16");
+        var cluster = quorate.create("dev", 3, "3.6.18");
         cluster.memberProcesses().forEach(MemberProcess::kill);
         issueMembers(past);
         issueOwn(past);
@@ -68,7 +68,7 @@ class InvalidCertificatesIT {
 
     @Test
     void caThatIsNotYetValidPointsToTheClock() throws Exception {
-        var pki = quorate.create("dev", 1, "3.6.16").directory().resolve("pki");
+        var pki = quorate.create("dev", 1, "3.6.18").directory().resolve("pki");
         CertificateAuthority.create("dev", "peer CA", Duration.ofDays(9), ahead)
                 .save(pki.resolve("peer-ca"));
         CertificateAuthority.create("dev", "client CA", Duration.ofDays(9), ahead)

@@ -36,12 +36,12 @@ class KilledCommandIT {
     @RegisterExtension private static final Quorate QUORATE = Quorate.forTheClass();
 
     private static CreatedCluster sharedCluster() {
-        return QUORATE.cluster("standing", "3.6.16");
+        return QUORATE.cluster("standing", "3.6.18");
     }
 
     @BeforeAll
     static void create() throws Exception {
-        QUORATE.create("standing", 3, "3.6.16");
+        QUORATE.create("standing", 3, "3.6.18");
     }
 
     /// Line 0 covers a kill before the journal exists, while certificates are being issued.
@@ -53,10 +53,10 @@ class KilledCommandIT {
     }
 
     private static void killCreate(int lines) throws IOException, InterruptedException {
-        var cluster = QUORATE.cluster("created-" + lines, "3.6.16");
+        var cluster = QUORATE.cluster("created-" + lines, "3.6.18");
         var command =
                 new String[] {
-                    "cluster", "create", cluster.name(), "--local", "3", "--etcd-version", "3.6.16"
+                    "cluster", "create", cluster.name(), "--local", "3", "--etcd-version", "3.6.18"
                 };
         var first = QUORATE.start(command);
         var reached =

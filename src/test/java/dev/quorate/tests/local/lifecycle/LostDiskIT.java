@@ -23,11 +23,11 @@ class LostDiskIT {
     @Test
     @Tag("journey")
     void replacesWipedMemberUnderLoad() throws Exception {
-        replacesAWipedMember("3.6.16");
+        replacesAWipedMember("3.6.18");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.4.23", "3.5.35", "3.7.3"})
+    @ValueSource(strings = {"3.4.23", "3.5.37", "3.7.5"})
     void replacesWipedMemberOnOtherVersions(String version) throws Exception {
         replacesAWipedMember(version);
     }

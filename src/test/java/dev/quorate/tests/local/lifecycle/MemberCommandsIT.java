@@ -24,7 +24,7 @@ class MemberCommandsIT {
     @Test
     @Tag("journey")
     void memberChangesLoseNoAcknowledgedWrite() throws Exception {
-        var cluster = quorate.create(NAME, 3, "3.6.16");
+        var cluster = quorate.create(NAME, 3, "3.6.18");
         try (var writer = RecordingWriter.to(cluster)) {
             movesTheLeadership(cluster);
             promotesLearnerOfInterruptedAdd(cluster);

@@ -25,7 +25,7 @@ class MemberRecordIT {
 
     @Test
     void twoWipedMembersNeverFormQuorumWhileThirdIsDown() throws Exception {
-        var cluster = quorate.create("amnesia", 3, "3.6.16");
+        var cluster = quorate.create("amnesia", 3, "3.6.18");
         try (var writer = RecordingWriter.to(cluster)) {
             writer.awaitProgress();
             writer.stop();
@@ -68,7 +68,7 @@ class MemberRecordIT {
 
     @Test
     void wipedMemberDoesNotVoteForLaggingMember() throws Exception {
-        var cluster = quorate.create("lagging", 3, "3.6.16");
+        var cluster = quorate.create("lagging", 3, "3.6.18");
         quorate.succeed("member", "stop", "lagging-3", "-c", "lagging", "--yes");
         try (var writer = RecordingWriter.to(cluster)) {
             writer.awaitProgress();
@@ -96,7 +96,7 @@ class MemberRecordIT {
 
     @Test
     void dataOfDestroyedClusterCannotJoinRecreatedCluster() throws Exception {
-        var first = quorate.create("reborn", 3, "3.6.16");
+        var first = quorate.create("reborn", 3, "3.6.18");
         var before = first.status();
         var specification =
                 Files.copy(
@@ -105,7 +105,7 @@ class MemberRecordIT {
         quorate.succeed("cluster", "destroy", "reborn", "--confirm", "reborn");
 
         quorate.succeed("cluster", "create", "reborn", "-f", specification.toString());
-        var second = quorate.cluster("reborn", "3.6.16");
+        var second = quorate.cluster("reborn", "3.6.18");
         var after = second.status();
         assertThat(after.path("clusterId")).isNotEqualTo(before.path("clusterId"));
         assertThat(CreatedCluster.each(after, "peerUrl"))
@@ -144,8 +144,8 @@ class MemberRecordIT {
     @Test
     void membersOfOldClusterCannotJoinRestoredCluster() throws Exception {
         var manager = new InProcessCli(quorate.stateRoot());
-        manager.succeed("cluster", "create", "old", "--local", "3", "--etcd-version", "3.6.16");
-        var old = quorate.cluster("old", "3.6.16");
+        manager.succeed("cluster", "create", "old", "--local", "3", "--etcd-version", "3.6.18");
+        var old = quorate.cluster("old", "3.6.18");
         try (var writer = RecordingWriter.to(old)) {
             manager.succeed("backup", "now", "-c", "old");
             manager.succeed(
@@ -159,7 +159,7 @@ class MemberRecordIT {
                     "--local",
                     "3",
                     "--yes");
-            var young = quorate.cluster("young", "3.6.16");
+            var young = quorate.cluster("young", "3.6.18");
             var before = status(manager, "old");
             var after = status(manager, "young");
             assertThat(after.path("clusterId")).isNotEqualTo(before.path("clusterId"));

@@ -34,7 +34,7 @@ class PowerCutIT {
 
     @Test
     void applyRestartsAllMembersWithoutLosingWrites() throws Exception {
-        var cluster = quorate.create("power", 3, "3.6.16");
+        var cluster = quorate.create("power", 3, "3.6.18");
         var before = cluster.status();
         try (var writer = RecordingWriter.to(cluster)) {
             cutPower();
@@ -50,7 +50,7 @@ class PowerCutIT {
 
     @Test
     void restartsMembersInAnyOrderAndIgnoresReusedPids() throws Exception {
-        var cluster = quorate.create("power", 3, "3.6.16");
+        var cluster = quorate.create("power", 3, "3.6.18");
         var before = cluster.status();
         try (var writer = RecordingWriter.to(cluster)) {
             cutPower();

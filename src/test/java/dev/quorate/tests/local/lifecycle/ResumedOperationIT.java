@@ -38,7 +38,7 @@ class ResumedOperationIT {
                         "--local",
                         "1",
                         "--etcd-version",
-                        "3.6.16",
+                        "3.6.18",
                         "--timeout",
                         "1ms");
         stopped.expect(14);

@@ -22,7 +22,7 @@ class RiskConditionsIT {
 
     @Test
     void reportsTwoVotersAndAnUnfinishedCaRotation() throws Exception {
-        quorate.create("dev", 1, "3.6.16");
+        quorate.create("dev", 1, "3.6.18");
         quorate.run("member", "add", "-c", "dev", "--yes").expect(3);
         var rotation =
                 Files.createDirectories(quorate.stateRoot().resolve("clusters/dev/pki/rotation"));
@@ -37,7 +37,7 @@ class RiskConditionsIT {
     @Test
     void drillAndStatusReportAFullDisk() throws Exception {
         try (var _ = Volume.empty(quorate.stateRoot().resolve("data"), 600 << 20)) {
-            var cluster = quorate.create("dev", 1, "3.6.16");
+            var cluster = quorate.create("dev", 1, "3.6.18");
             try {
                 quorate.succeed("backup", "now", "-c", "dev");
                 assertThat(quorate.succeed("dr", "drill", "-c", "dev").err())

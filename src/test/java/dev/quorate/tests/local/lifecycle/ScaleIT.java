@@ -27,7 +27,7 @@ class ScaleIT {
 
     @Tag("explore")
     @ParameterizedTest
-    @ValueSource(strings = {"3.4.23", "3.5.35", "3.6.16", "3.7.3"})
+    @ValueSource(strings = {"3.4.23", "3.5.37", "3.6.18", "3.7.5"})
     void scalesToSevenAndBackOnAllVersions(String version) throws Exception {
         growsAndShrinks(version, List.of(3, 5, 7, 5, 3, 1));
     }

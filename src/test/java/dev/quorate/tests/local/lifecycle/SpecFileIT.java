@@ -45,7 +45,7 @@ class SpecFileIT {
     @BeforeAll
     static void create() throws IOException {
         QUORATE.succeed("cluster", "create", "-f", file(ENCRYPTED));
-        cluster = QUORATE.cluster("short", "3.6.16");
+        cluster = QUORATE.cluster("short", "3.6.18");
     }
 
     @AfterAll

@@ -43,12 +43,12 @@ class StatusMatchesEtcdctlIT {
     @Test
     @Tag("journey")
     void statusMatchesEtcdctlAndDestroyLeavesNoProcesses() throws Exception {
-        compareWithEtcdctl("3.6.16");
+        compareWithEtcdctl("3.6.18");
     }
 
     @Tag("explore")
     @ParameterizedTest
-    @ValueSource(strings = {"3.4.23", "3.5.35", "3.7.3"})
+    @ValueSource(strings = {"3.4.23", "3.5.37", "3.7.5"})
     void statusMatchesEtcdctlOnOtherVersions(String version) throws Exception {
         compareWithEtcdctl(version);
     }

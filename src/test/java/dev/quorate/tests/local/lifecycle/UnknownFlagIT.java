@@ -23,8 +23,8 @@ class UnknownFlagIT {
     @ParameterizedTest
     @CsvSource({
         "3.4.23, snapshot-cuont, did you mean snapshot-count?",
-        "3.6.16, enable-v2, check the --help of etcd",
-        "3.7.3, experimental-compact-hash-check-time, in etcd 3.7.3 the flag is named"
+        "3.6.18, enable-v2, check the --help of etcd",
+        "3.7.5, experimental-compact-hash-check-time, in etcd 3.7.5 the flag is named"
                 + " compact-hash-check-time",
     })
     void createReportsFlagLocationAndCreatesNothing(String version, String flag, String remedy)

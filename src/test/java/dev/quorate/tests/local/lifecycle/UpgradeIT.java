@@ -27,8 +27,8 @@ import java.util.Map;
 
 /// Tests upgrades, downgrades and changes of etcd flags while a client writes.
 class UpgradeIT {
-    private static final String OLD = "3.6.16";
-    private static final String NEW = "3.7.3";
+    private static final String OLD = "3.6.18";
+    private static final String NEW = "3.7.5";
     private static final int REFUSED = Failure.REFUSED.exitCode();
     private static final int FAILED = Failure.FAILED.exitCode();
     private static final Path PROGRAMS = programs();
@@ -137,15 +137,15 @@ class UpgradeIT {
         upgrade(cluster, NEW)
                 .expectRefusal(
                         REFUSED,
-                        "upgrade 3.5.35 -c chain",
-                        "upgrade 3.6.16 -c chain",
-                        "upgrade 3.7.3 -c chain");
+                        "upgrade 3.5.37 -c chain",
+                        "upgrade 3.6.18 -c chain",
+                        "upgrade 3.7.5 -c chain");
         put(cluster, "created");
         awaitArchived(put(cluster, "archived"));
 
         try (var writer = RecordingWriter.to(cluster)) {
             var before = put(cluster, "before");
-            for (var version : new String[] {"3.5.35", OLD, NEW, OLD, "3.5.35"}) {
+            for (var version : new String[] {"3.5.37", OLD, NEW, OLD, "3.5.37"}) {
                 upgrade(cluster, version).expect(0);
                 assertRuns(cluster, version);
                 writer.awaitProgress();
@@ -169,7 +169,7 @@ class UpgradeIT {
                     "--local",
                     "1",
                     "--yes");
-            writer.verifyAllPresent(quorate.cluster("after", "3.5.35"));
+            writer.verifyAllPresent(quorate.cluster("after", "3.5.37"));
             quorate.succeed(
                     "restore",
                     "run",
@@ -182,7 +182,7 @@ class UpgradeIT {
                     "--local",
                     "1",
                     "--yes");
-            var restored = quorate.cluster("before", "3.5.35");
+            var restored = quorate.cluster("before", "3.5.37");
             assertThat(restored.etcdctl(restored.endpoints().getFirst(), "get", "mark"))
                     .contains("before");
         }
@@ -192,8 +192,8 @@ class UpgradeIT {
     void refusesUpgradeWithMemberDownOrWithAuthenticationOn34() throws Exception {
         var cluster = quorate.create("old", 3, "3.4.23");
         cluster.memberProcesses().getFirst().kill();
-        upgrade(cluster, "3.5.35").expectRefusal(REFUSED, "quorate member start old-");
-        quorate.run("cluster", "upgrade", "3.5.35", "-c", "old", "--dry-run")
+        upgrade(cluster, "3.5.37").expectRefusal(REFUSED, "quorate member start old-");
+        quorate.run("cluster", "upgrade", "3.5.37", "-c", "old", "--dry-run")
                 .expectRefusal(REFUSED, "quorate member start old-");
         quorate.succeed("cluster", "apply", "-c", "old", "--yes");
         var endpoint = cluster.endpoints().getFirst();
@@ -205,7 +205,7 @@ class UpgradeIT {
             cluster.etcdctl(endpoint, "user", "grant-role", user, "root");
         }
         cluster.etcdctl(endpoint, "auth", "enable");
-        upgrade(cluster, "3.5.35")
+        upgrade(cluster, "3.5.37")
                 .expectRefusal(
                         REFUSED,
                         "while authentication is enabled",
@@ -247,8 +247,8 @@ class UpgradeIT {
                     .atMost(Duration.ofMinutes(2))
                     .untilAsserted(() ->
                             assertThat(quorate.run("cluster", "status", "half").err())
-                                    .contains("quorate cluster upgrade 3.7.3 -c half"));
-            upgrade(cluster, "3.6.12").expectRefusal(REFUSED, "while some members run etcd 3.6.16");
+                                    .contains("quorate cluster upgrade 3.7.5 -c half"));
+            upgrade(cluster, "3.6.12").expectRefusal(REFUSED, "while some members run etcd 3.6.18");
             upgrade(cluster, NEW).expect(0);
             assertRuns(cluster, NEW);
             writer.verifyAllPresent(cluster);
@@ -257,7 +257,7 @@ class UpgradeIT {
 
     @Test
     void refusesUpgradeWithRemovedFlagOrV2Data() throws Exception {
-        var cluster = quorate.create("v2", 1, "3.5.35");
+        var cluster = quorate.create("v2", 1, "3.5.37");
         var plain = storedSpec(cluster);
         apply(cluster, withFlag(plain, "enable-v2: true")).expect(3);
         quorate.succeed(
@@ -313,7 +313,7 @@ class UpgradeIT {
         var invalid = withFlag(plain, "max-request-bytes: many");
         var valid = withFlag(plain, "max-request-bytes: 2000000");
         apply(cluster, plain.replace(OLD, NEW))
-                .expectRefusal(REFUSED, "quorate cluster upgrade 3.7.3 -c flags");
+                .expectRefusal(REFUSED, "quorate cluster upgrade 3.7.5 -c flags");
         try (var writer = RecordingWriter.to(cluster)) {
             apply(cluster, invalid)
                     .expectRefusal(

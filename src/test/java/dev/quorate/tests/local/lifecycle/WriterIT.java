@@ -16,12 +16,12 @@ class WriterIT {
     @RegisterExtension private static final Quorate QUORATE = Quorate.forTheClass();
 
     private static CreatedCluster cluster() {
-        return QUORATE.cluster("account", "3.6.16");
+        return QUORATE.cluster("account", "3.6.18");
     }
 
     @BeforeAll
     static void create() throws Exception {
-        QUORATE.create("account", 1, "3.6.16");
+        QUORATE.create("account", 1, "3.6.18");
     }
 
     @Test

@@ -51,7 +51,7 @@ class AdoptedMaintenanceIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.4.23", "3.7.3"})
+    @ValueSource(strings = {"3.4.23", "3.7.5"})
     void recoversFromFullQuotaWithoutGapInArchive(String version) throws Exception {
         try (var etcd = start(version);
                 var client =
@@ -121,7 +121,7 @@ class AdoptedMaintenanceIT {
 
     @Test
     void loadTestsOnlyByNameAndReportsDivergedFollower() throws Exception {
-        try (var etcd = start("3.5.35").enableAuth()) {
+        try (var etcd = start("3.5.37").enableAuth()) {
             adopt(etcd);
             var test = "cluster loadtest -c prod --rate 50 --duration 2s --quota 16MiB";
             run(test + " --yes").expect(7);

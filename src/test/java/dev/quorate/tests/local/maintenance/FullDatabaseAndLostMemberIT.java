@@ -26,7 +26,7 @@ class FullDatabaseAndLostMemberIT {
             kind: EtcdCluster
             metadata: {name: prod}
             spec:
-              version: 3.6.16
+              version: 3.6.18
               members: 3
               hosts:
                 - {name: local-1, local: true}
@@ -42,7 +42,7 @@ class FullDatabaseAndLostMemberIT {
     void replacesTheMemberAndThenDefragments(@TempDir Path directory) throws Exception {
         Path spec = Files.writeString(directory.resolve("prod.yaml"), SPEC);
         quorate.succeed("cluster", "create", "prod", "-f", spec.toString());
-        CreatedCluster cluster = quorate.cluster("prod", "3.6.16");
+        CreatedCluster cluster = quorate.cluster("prod", "3.6.18");
         try (var client =
                 KeyValueClient.of(cluster.endpoints(), cluster.tls(), Duration.ofSeconds(30))) {
             assertThatThrownBy(() -> Databases.fill(client, "/large/", 40))

@@ -37,7 +37,7 @@ class ManagedMaintenanceIT {
 
     @BeforeAll
     static void create() throws Exception {
-        cluster = QUORATE.create("prod", 3, "3.6.16");
+        cluster = QUORATE.create("prod", 3, "3.6.18");
         client = KeyValueClient.of(cluster.endpoints(), cluster.tls(), Duration.ofSeconds(30));
     }
 

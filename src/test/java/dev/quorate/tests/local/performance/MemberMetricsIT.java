@@ -78,7 +78,7 @@ class MemberMetricsIT {
 
     @Test
     void countsAWriteThatFindsNoQuorumAsAFailedProposal() throws Exception {
-        try (var cluster = UnmanagedEtcd.start("3.5.35", directory, 2, Transport.PLAIN);
+        try (var cluster = UnmanagedEtcd.start("3.5.37", directory, 2, Transport.PLAIN);
                 var etcd = new GrpcEtcd(cluster.credentials())) {
             Endpoint survivor = cluster.endpoints().getFirst();
             MemberMetrics before = etcd.metrics(survivor, TIMEOUT);
@@ -99,7 +99,7 @@ class MemberMetricsIT {
     @ParameterizedTest
     @EnumSource(names = {"PLAIN", "SERVER_TLS"})
     void needsNoClientCertificate(Transport transport) throws Exception {
-        try (var cluster = UnmanagedEtcd.start("3.7.3", directory, 1, transport);
+        try (var cluster = UnmanagedEtcd.start("3.7.5", directory, 1, transport);
                 var etcd = new GrpcEtcd(cluster.enableAuth().credentials())) {
             assertThat(etcd.metrics(cluster.endpoints().getFirst(), TIMEOUT).quotaBytes())
                     .isPresent();

@@ -51,7 +51,7 @@ class SlowEtcdIT {
 
     @BeforeEach
     void create(@TempDir Path directory) throws IOException {
-        cluster = quorate.create("prod", 3, "3.6.16");
+        cluster = quorate.create("prod", 3, "3.6.18");
         clock = AdjustableClock.in(directory);
     }
 

@@ -36,7 +36,7 @@ public record DaemonTestCluster(Quorate quorate, CreatedCluster cluster) {
     private static final int LARGE_BYTES = 1_000_000;
 
     public static DaemonTestCluster create(Quorate quorate, String name) throws Exception {
-        var cluster = quorate.create(name, 3, "3.6.16");
+        var cluster = quorate.create(name, 3, "3.6.18");
         var file = cluster.directory().resolve("cluster.yaml");
         var spec = Files.readString(file);
         assertThat(spec).contains("dataLost: 10s", "maxPerDay: 2");

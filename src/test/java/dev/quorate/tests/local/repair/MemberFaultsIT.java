@@ -66,7 +66,7 @@ class MemberFaultsIT {
         var command =
                 new ArrayList<>(
                         List.of(
-                                EtcdTestBinaries.of("3.6.16").etcd().toString(),
+                                EtcdTestBinaries.of("3.6.18").etcd().toString(),
                                 "--data-dir=" + directory.resolve("foreign"),
                                 "--listen-client-urls=" + url,
                                 "--advertise-client-urls=" + url,

@@ -22,13 +22,13 @@ class FatalDamageIT {
     @ParameterizedTest
     @EnumSource
     void agreesWithEtcd(Damage kind) throws Exception {
-        expectAgreement(Workload.AGED, "3.6.16", kind);
+        expectAgreement(Workload.AGED, "3.6.18", kind);
     }
 
     @ParameterizedTest
     @EnumSource(names = {"DB_MISSING", "SNAP_EMPTY", "WAL_TORN"})
     void agreesWithEtcdIfTheLogIsWhole(Damage kind) throws Exception {
-        expectAgreement(Workload.YOUNG, "3.6.16", kind);
+        expectAgreement(Workload.YOUNG, "3.6.18", kind);
     }
 
     @Tag("explore")

@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
 
 /// Tests the input, output and errors of `dr rescue`.
 class RescueCommandIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
 
     @RegisterExtension final Quorate quorate = Quorate.forEachTest();
     @TempDir Path scratch;

@@ -30,13 +30,13 @@ class RescueDamageIT {
     @ParameterizedTest
     @EnumSource
     void recoversFromEachKindOfDamage(Damage kind) throws Exception {
-        expectRecovery(Workload.AGED, "3.6.16", kind);
+        expectRecovery(Workload.AGED, "3.6.18", kind);
     }
 
     @ParameterizedTest
     @CsvSource({"YOUNG, DB_MISSING", "YOUNG, DB_ZERO_PAGES", "DEFRAG, DB_BRANCH"})
     void recoversWithAWholeLogOrWithoutStalePages(Workload workload, Damage kind) throws Exception {
-        expectRecovery(workload, "3.6.16", kind);
+        expectRecovery(workload, "3.6.18", kind);
     }
 
     static Stream<String> otherVersions() {
@@ -154,7 +154,7 @@ class RescueDamageIT {
 
     @Test
     void recoversMoreFromThreeMembersThanFromEachAlone() throws Exception {
-        var cluster = KilledCluster.of(Workload.AGED, "3.6.16", 3);
+        var cluster = KilledCluster.of(Workload.AGED, "3.6.18", 3);
         var kinds =
                 List.of(
                         List.of(Damage.DB_ZERO_PAGES, Damage.WAL_TORN),

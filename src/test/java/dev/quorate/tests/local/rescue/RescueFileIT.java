@@ -37,7 +37,7 @@ class RescueFileIT {
 
     @BeforeAll
     static void takeSnapshot(@TempDir Path directory) throws Exception {
-        try (var member = PlainMember.create(EtcdTestBinaries.of("3.6.16"), directory)) {
+        try (var member = PlainMember.create(EtcdTestBinaries.of("3.6.18"), directory)) {
             for (int key = 0; key < KEYS; key++) {
                 member.put("key-%03d-".formatted(key) + UUID.randomUUID().toString().repeat(4));
             }

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 /// Tests that `dr rescue` does not build on a tree that is well-formed but false. The log is
 /// complete, so the result must be exact unless etcd has written to that tree.
 class RescueTreeIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
 
     /// The offset of the number of elements in a page.
     private static final int COUNT = 10;

@@ -52,7 +52,7 @@ class RescueVerdictIT {
     }
 
     private void expectTrueVerdictAfterStarts(Workload workload, Damage kind) throws Exception {
-        var directory = DamagedDirectory.of(KilledCluster.of(workload, "3.6.16"), scratch, kind);
+        var directory = DamagedDirectory.of(KilledCluster.of(workload, "3.6.18"), scratch, kind);
         var output = Optional.<String>empty();
         for (var start = 0; start < 5; start++) {
             output = directory.failedStart();
@@ -73,7 +73,7 @@ class RescueVerdictIT {
     @EnumSource(names = {"DB_ZERO_PAGES", "DB_BRANCH", "DB_TRUNCATED", "DB_MISSING"})
     void givesTrueVerdictIfConflictsWereNotRetried(Damage kind) throws Exception {
         var directory =
-                DamagedDirectory.of(KilledCluster.of(Workload.CONFLICTS, "3.6.16"), scratch, kind);
+                DamagedDirectory.of(KilledCluster.of(Workload.CONFLICTS, "3.6.18"), scratch, kind);
 
         expectTrueVerdicts(directory, Rescue.of(directory));
     }
@@ -87,7 +87,7 @@ class RescueVerdictIT {
     @ParameterizedTest
     @EnumSource
     void quotesTheErrorOfEtcd(Damage kind) throws Exception {
-        expectErrorQuoted("3.6.16", kind);
+        expectErrorQuoted("3.6.18", kind);
     }
 
     @Tag("explore")
@@ -133,7 +133,7 @@ class RescueVerdictIT {
         var random = new Random(new SplittableRandom(seed).nextLong());
         var cluster =
                 KilledCluster.of(
-                        Workload.values()[Math.floorMod(seed, Workload.values().length)], "3.6.16");
+                        Workload.values()[Math.floorMod(seed, Workload.values().length)], "3.6.18");
         var directory =
                 DamagedDirectory.of(
                         cluster,

@@ -30,7 +30,7 @@ class EncryptedInPlaceIT {
                         .split(" ");
         assertThat(quorate.succeed(restore).err()).contains("can be restored from backup");
 
-        var spec = quorate.cluster("dev", "3.6.16").directory().resolve("cluster.yaml");
+        var spec = quorate.cluster("dev", "3.6.18").directory().resolve("cluster.yaml");
         StoredSpec.writeConfirmed(
                 spec,
                 Files.readString(spec)
@@ -46,7 +46,7 @@ class EncryptedInPlaceIT {
         var keys = EncryptionFixture.in(directory);
         quorate.succeed(
                 "cluster", "create", "-f", keys.writeSpec(quorate.stateRoot(), 1, "").toString());
-        var cluster = quorate.cluster("dev", "3.6.16");
+        var cluster = quorate.cluster("dev", "3.6.18");
         var endpoint = cluster.endpoints().getFirst();
         cluster.etcdctl(endpoint, "put", "config", "backed up");
         quorate.succeed("backup", "now", "-c", "dev");
@@ -75,7 +75,7 @@ class EncryptedInPlaceIT {
     @Test
     void dryRunNeedsTheIdentityOfTheArchiveToo(@TempDir Path directory) throws Exception {
         var keys = EncryptionFixture.in(directory);
-        try (var fixture = RestoreFixture.start(directory.resolve("home"), "3.6.16")) {
+        try (var fixture = RestoreFixture.start(directory.resolve("home"), "3.6.18")) {
             fixture.stopArchiver();
             fixture.cluster.write(
                     fixture.cluster

@@ -21,7 +21,7 @@ class ExpiringKeysIT {
 
     @BeforeEach
     void createCluster() {
-        cluster = quorate.create("prod", 1, "3.6.16");
+        cluster = quorate.create("prod", 1, "3.6.18");
     }
 
     private CommandRun run(String command) {

@@ -30,7 +30,7 @@ class HangingStoreIT {
 
     @BeforeEach
     void loseTwoOfThreeMembers() throws Exception {
-        cluster = quorate.create("dev", 3, "3.6.16");
+        cluster = quorate.create("dev", 3, "3.6.18");
         quorate.succeed("backup", "now", "-c", "dev");
         cluster.etcdctl(cluster.endpoints().getFirst(), "put", "after", "backup");
         cluster.wipe("local-2");

@@ -38,7 +38,7 @@ import java.util.stream.Stream;
 
 /// Tests in-place restore, its undo and quorum recovery on local clusters.
 class InPlaceIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
     private static final Duration DEADLINE = Duration.ofSeconds(90);
     private static final long BUMP = 1_000_000_000L;
 
@@ -353,7 +353,7 @@ class InPlaceIT {
         put(cluster, first, "config", "discarded");
         // An upgrade stores its version before it restarts any member.
         var spec = cluster.directory().resolve("cluster.yaml");
-        Files.writeString(spec, Files.readString(spec).replace(VERSION, "3.7.3"));
+        Files.writeString(spec, Files.readString(spec).replace(VERSION, "3.7.5"));
         var undo = "restore undo -c dev --confirm dev";
         killAfter(cluster, undo, "QuarantineData", "dev-2");
         Files.delete(
@@ -361,12 +361,12 @@ class InPlaceIT {
         assertThat(quorate.succeed(words(undo)).err()).contains("replaces an unfinished restore");
         assertThat(get(cluster, first, "config")).isEqualTo("original");
         assertThat(CreatedCluster.each(cluster.status(), "version")).containsExactly(VERSION);
-        assertThat(spec).content().doesNotContain("3.7.3");
+        assertThat(spec).content().doesNotContain("3.7.5");
     }
 
     @Test
     void restoresPointFromBeforeDowngradeWithItsOwnVersion() throws Exception {
-        var cluster = quorate.create("dev", 3, "3.7.3");
+        var cluster = quorate.create("dev", 3, "3.7.5");
         var first = cluster.endpoints().getFirst();
         long newer = put(cluster, first, "config", "newer");
         quorate.succeed(words("cluster upgrade %s -c dev --yes".formatted(VERSION)));
@@ -374,7 +374,7 @@ class InPlaceIT {
         var backups = quorate.succeed(words("backup list -c dev -o json")).json().path("items");
         var id =
                 backups.valueStream()
-                        .filter(backup -> backup.toString().contains("3.7.3"))
+                        .filter(backup -> backup.toString().contains("3.7.5"))
                         .findFirst()
                         .orElseThrow()
                         .path("id")
@@ -384,7 +384,7 @@ class InPlaceIT {
                         words("restore run -c dev --in-place --confirm dev --to-backup " + id));
         assertThat(run.err()).contains("cannot read this backup");
         assertThat(run.out()).contains("Restored revision " + newer);
-        assertThat(CreatedCluster.each(cluster.status(), "version")).containsOnly("3.7.3");
+        assertThat(CreatedCluster.each(cluster.status(), "version")).containsOnly("3.7.5");
         quorate.succeed(words("restore undo -c dev --confirm dev"));
         assertThat(get(cluster, first, "config")).isEqualTo("older");
     }

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 /// one cluster with all writes that were acknowledged before the backup, and leave no stray
 /// processes.
 class KilledRestoreIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
 
     /// Slightly fewer lines than a complete restore writes. At the last lines, the restore could
     /// finish before it is killed.

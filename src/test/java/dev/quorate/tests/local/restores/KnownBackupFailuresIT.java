@@ -25,7 +25,7 @@ import java.util.Random;
 /// Tests failures reported in another etcd backup tool, for the cases that need real members.
 /// `docs/reference/reliability.md` lists all cases.
 class KnownBackupFailuresIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
 
     /// Shorter than a restore on a busy machine, but long enough to take a backup.
     private static final String TTL_SECONDS = "6";

@@ -24,7 +24,7 @@ class LeaseBurstIT {
 
     @Test
     void restoresTtlsThatOnlyLaterSegmentsHave(@TempDir Path root) throws Exception {
-        try (var bench = RestoreFixture.start(root.resolve("home"), "3.6.16")) {
+        try (var bench = RestoreFixture.start(root.resolve("home"), "3.6.18")) {
             bench.stopArchiver();
             bench.grantWithKeys(LEASES, TEN_HOURS);
             long target = bench.change("put", "marker", "target");

@@ -18,7 +18,7 @@ class LeaseIT {
 
     @Test
     void restoresLeaseWithoutKeysUntilItIsRevoked() throws Exception {
-        try (var bench = RestoreFixture.start(root.resolve("home"), "3.6.16")) {
+        try (var bench = RestoreFixture.start(root.resolve("home"), "3.6.18")) {
             var retained = grant(bench, 1800);
             var revoked = grant(bench, 900);
             awaitRestored(bench, Map.of(retained, 1800L, revoked, 900L));
@@ -31,7 +31,7 @@ class LeaseIT {
 
     @Test
     void restoresRegrantedLeaseWithNewTtl() throws Exception {
-        try (var bench = RestoreFixture.start(root.resolve("home"), "3.6.16")) {
+        try (var bench = RestoreFixture.start(root.resolve("home"), "3.6.18")) {
             bench.grant(7, 900);
             bench.change("put", "leader", "one", "--lease", "7");
             bench.manager.succeed("backup", "now", "-c", "dev");

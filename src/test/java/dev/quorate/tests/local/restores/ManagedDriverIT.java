@@ -15,7 +15,7 @@ import java.util.List;
 class ManagedDriverIT extends InPlaceDriverContract {
     @Override
     protected void start() {
-        quorate.create("prod", 1, "3.6.16");
+        quorate.create("prod", 1, "3.6.18");
     }
 
     @Override
@@ -35,7 +35,7 @@ class ManagedDriverIT extends InPlaceDriverContract {
         if (!Volume.isSupported()) {
             return List.of();
         }
-        Path data = quorate.cluster("prod", "3.6.16").dataDirectory("local-1");
+        Path data = quorate.cluster("prod", "3.6.18").dataDirectory("local-1");
         return List.of(
                 Obstacle.of("is not writable", () -> Volume.readOnly(data.resolve("member"))));
     }

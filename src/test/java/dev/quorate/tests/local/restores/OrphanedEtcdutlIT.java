@@ -20,7 +20,7 @@ import java.util.Map;
 
 /// Tests an etcdutl process that outlives a killed restore.
 class OrphanedEtcdutlIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
     private static final Path PROGRAMS = programs();
 
     /// etcdutl blocks while this named pipe exists.

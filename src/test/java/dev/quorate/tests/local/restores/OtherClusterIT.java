@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 
 /// Restores the backups of one local cluster in place into another.
 class OtherClusterIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
 
     @RegisterExtension final Quorate first = Quorate.forEachTest();
     @RegisterExtension final Quorate second = Quorate.forEachTest();

@@ -19,7 +19,7 @@ import java.nio.file.Path;
 
 /// Tests a manager whose state is older than the cluster, and clusters that move to other hosts.
 class OutdatedStateIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
 
     @RegisterExtension final Quorate quorate = Quorate.forEachTest();
     @TempDir private Path directory;
@@ -94,7 +94,7 @@ class OutdatedStateIT {
         run("cluster scale 1 -c dev --yes").expect(0);
         saveState(cluster);
         run("cluster scale 3 -c dev --yes").expect(0);
-        run("cluster upgrade 3.7.3 -c dev --yes").expect(0);
+        run("cluster upgrade 3.7.5 -c dev --yes").expect(0);
         rollBackState(cluster);
 
         assertThat(RemedyJson.text(cluster.status().path("next"))).contains("cluster take-over");
@@ -104,7 +104,7 @@ class OutdatedStateIT {
 
         var status = cluster.status();
         assertThat(CreatedCluster.each(status, "version"))
-                .containsExactly("3.7.3", "3.7.3", "3.7.3");
+                .containsExactly("3.7.5", "3.7.5", "3.7.5");
         assertThat(status.toString()).doesNotContain("RolloutIncomplete");
     }
 

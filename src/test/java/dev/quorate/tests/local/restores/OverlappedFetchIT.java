@@ -31,7 +31,7 @@ class OverlappedFetchIT {
 
     @Test
     void fetchesTheSnapshotAndTheChangesAtOnceAndStillFallsBack() throws Exception {
-        try (var fixture = RestoreFixture.start(root.resolve("home"), "3.6.16")) {
+        try (var fixture = RestoreFixture.start(root.resolve("home"), "3.6.18")) {
             var random = new Random(1);
             for (int key = 0; key < 3; key++) {
                 var value = new byte[1 << 20];

@@ -48,7 +48,7 @@ import java.util.stream.Stream;
 /// Restores many revisions of an archived cluster through the CLI, and compares each result key by
 /// key with the cluster's data at that revision.
 class PointInTimeIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
     private static final long BUMP = 1_000_000_000L;
     private static final int CHANGES = 60;
 
@@ -199,7 +199,7 @@ class PointInTimeIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.4.23", "3.5.35", "3.7.3"})
+    @ValueSource(strings = {"3.4.23", "3.5.37", "3.7.5"})
     void restoresEveryRecordedRevisionOnOtherVersions(String version, @TempDir Path directory)
             throws Exception {
         try (var other = history(directory, version, VERSION.length())) {

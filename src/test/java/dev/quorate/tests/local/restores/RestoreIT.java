@@ -194,7 +194,7 @@ class RestoreIT {
                 file.toString(),
                 "--yes");
 
-        var tool = EtcdTestBinaries.of("3.6.16").directory().resolve("etcdutl");
+        var tool = EtcdTestBinaries.of("3.6.18").directory().resolve("etcdutl");
         var status =
                 new ProcessBuilder(
                                 tool.toString(),
@@ -301,7 +301,7 @@ class RestoreIT {
                         kind: EtcdCluster
                         metadata: {name: newer}
                         spec:
-                          version: 3.7.3
+                          version: 3.7.5
                           members: 1
                           hosts:
                             - {name: one, local: true, clientPort: %d, peerPort: %d, dataDir: %s}
@@ -311,7 +311,7 @@ class RestoreIT {
         for (var verb : List.of("plan", "run")) {
             var shown = owner.run(restoreOf(verb, "newer", "-f", file.toString())).expect(0);
 
-            assertThat(shown.out() + shown.err()).contains("new cluster newer", ", etcd 3.7.3");
+            assertThat(shown.out() + shown.err()).contains("new cluster newer", ", etcd 3.7.5");
         }
         owner.run(restoreOf("plan", "other", "-f", file.toString())).expectRefusal(2, "'newer'");
         owner.run(restoreOf("plan", "other", "--local", "2")).expectRefusal(2, "1, 3, 5 or 7");

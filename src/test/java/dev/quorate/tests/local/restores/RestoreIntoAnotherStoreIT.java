@@ -22,7 +22,7 @@ class RestoreIntoAnotherStoreIT {
         try {
             run(
                             manager,
-                            "cluster create prod --local 1 --etcd-version 3.6.16 --store file://"
+                            "cluster create prod --local 1 --etcd-version 3.6.18 --store file://"
                                     + first
                                     + kit)
                     .expect(0);

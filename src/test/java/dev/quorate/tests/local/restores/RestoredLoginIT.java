@@ -41,7 +41,7 @@ import java.util.List;
 /// test installs the data itself, because a restore in place needs hosts.
 @SuppressWarnings("NullAway.Init") // The steps of a test set the fields.
 class RestoredLoginIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
 
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
     @TempDir private Path directory;

@@ -88,7 +88,7 @@ class RestoredTermIT {
 
     @Test
     void eachReplacementRaisesTheTerm() throws Exception {
-        CreatedCluster cluster = quorate.create("dev", 1, "3.6.16");
+        CreatedCluster cluster = quorate.create("dev", 1, "3.6.18");
         quorate.succeed("backup", "now", "-c", "dev");
         long start = Instant.now().getEpochSecond();
 

@@ -60,7 +60,7 @@ class SurvivorChoiceIT {
     }
 
     private CreatedCluster createWithOlderBackup() throws Exception {
-        var cluster = quorate.create("dev", 1, "3.6.16");
+        var cluster = quorate.create("dev", 1, "3.6.18");
         run("backup now -c dev").expect(0);
         cluster.etcdctl(cluster.endpoints().getFirst(), "put", "after", "backup");
         return cluster;

@@ -38,7 +38,7 @@ import java.util.stream.IntStream;
 
 /// Tests how quorum recovery and `--from-file` read the data directories of killed members.
 class SurvivorIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
     private static final Duration DEADLINE = Duration.ofSeconds(90);
     private static final String RECOVER = "dr recover-quorum -c dev --confirm dev";
     private static final String PLAN = "dr recover-quorum -c dev --dry-run";

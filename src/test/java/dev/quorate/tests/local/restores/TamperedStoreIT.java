@@ -36,7 +36,7 @@ import java.util.TreeMap;
 ///
 /// The store has snapshots at revisions 2 and 4, and one segment for each revision from 2 to 5.
 class TamperedStoreIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
     private static final SigningKey FOREIGN_KEY = SigningKey.create();
 
     private static final JsonMapper JSON =

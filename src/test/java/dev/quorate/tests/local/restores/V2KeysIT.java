@@ -51,7 +51,7 @@ class V2KeysIT {
     @RegisterExtension final Quorate quorate = Quorate.forEachTest();
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.4.23", "3.5.35"})
+    @ValueSource(strings = {"3.4.23", "3.5.37"})
     void adoptionAndStatusReportTheKeysUntilTheyAreDeleted(String version, @TempDir Path directory)
             throws Exception {
         try (var etcd =
@@ -99,7 +99,7 @@ class V2KeysIT {
     void nodeThatStartsEmptyDoesNotHideTheKeys(@TempDir Path directory) throws Exception {
         try (var etcd =
                 UnmanagedEtcd.start(
-                        "3.5.35",
+                        "3.5.37",
                         directory,
                         3,
                         UnmanagedEtcd.Transport.MUTUAL_TLS,
@@ -239,7 +239,7 @@ class V2KeysIT {
     }
 
     private CreatedCluster createWithV2Api(int members) throws IOException {
-        CreatedCluster cluster = quorate.create("prod", members, "3.5.35");
+        CreatedCluster cluster = quorate.create("prod", members, "3.5.37");
         String spec =
                 Files.readString(cluster.directory().resolve("cluster.yaml"))
                         .replace("    flags:\n", "    flags:\n      enable-v2: true\n");

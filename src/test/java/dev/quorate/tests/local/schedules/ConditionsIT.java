@@ -80,7 +80,7 @@ class ConditionsIT {
 
     @Test
     void starvedDaemonAndStatusReportNoOutage() throws Exception {
-        quorate.create("dev", 3, "3.6.16");
+        quorate.create("dev", 3, "3.6.18");
         try (var _ = BusyProcessors.start()) {
             var daemon = quorate.start("daemon", "run", "--listen", "off");
             await().atMost(DEADLINE.multipliedBy(2))
@@ -101,7 +101,7 @@ class ConditionsIT {
 
     @Test
     void frozenMembersAreUnreachableAndNoReasonForAChange() throws Exception {
-        var cluster = quorate.create("dev", 3, "3.6.16");
+        var cluster = quorate.create("dev", 3, "3.6.18");
         var follower =
                 CreatedCluster.members(cluster.status())
                         .filter(member -> member.path("role").asString().equals("follower"))
@@ -131,7 +131,7 @@ class ConditionsIT {
         var s3 = S3Server.shared();
         s3.createBucket("conditions");
         try (var proxy = FaultyProxy.inFrontOf(s3.endpoint())) {
-            var file = quorate.create("dev", 1, "3.6.16").directory().resolve("cluster.yaml");
+            var file = quorate.create("dev", 1, "3.6.18").directory().resolve("cluster.yaml");
             var store =
                     "  backup:\n    store: s3://conditions/dev\n    encryption: {enabled: false}\n    s3: {endpoint: \"%s\", region: eu-1, pathStyle: true}\n"
                             .formatted(proxy.endpoint());

@@ -38,7 +38,7 @@ public record ScheduledCluster(Quorate quorate, CreatedCluster cluster) {
     /// @param cron the snapshot schedule
     public static ScheduledCluster create(Quorate quorate, String name, String cron)
             throws Exception {
-        var cluster = quorate.create(name, 1, "3.6.16");
+        var cluster = quorate.create(name, 1, "3.6.18");
         var file = cluster.directory().resolve("cluster.yaml");
         var spec = Files.readString(file);
         assertThat(spec).contains("cron: \"0 * * * *\"", "flushEvery: 5s");

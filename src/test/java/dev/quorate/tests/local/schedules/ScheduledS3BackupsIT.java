@@ -56,7 +56,7 @@ class ScheduledS3BackupsIT {
                         .formatted(s3.endpoint(), signer.verifyingKey().fingerprint(), identity);
         NEW_MACHINE.succeedInSubprocess(restore.split(" "));
 
-        var copy = NEW_MACHINE.cluster("copy", "3.6.16");
+        var copy = NEW_MACHINE.cluster("copy", "3.6.18");
         assertThat(copy.etcdctl(copy.endpoints().getFirst(), "get", "--prefix", "/order/").lines())
                 .containsExactly("/order/1", "v", "/order/2", "v");
     }

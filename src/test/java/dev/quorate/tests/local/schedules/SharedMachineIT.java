@@ -188,7 +188,7 @@ class SharedMachineIT {
 
     @Test
     void rescueUsesTheReserveOnlyWithTheOverride() throws Exception {
-        var cluster = quorate.create("dev", 1, "3.6.16");
+        var cluster = quorate.create("dev", 1, "3.6.18");
         cluster.etcdctl(cluster.endpoints().getFirst(), "put", "key", "v");
         cluster.process("local-1").kill();
         var rescue =

@@ -44,7 +44,7 @@ import java.util.regex.Pattern;
 
 /// Tests the backup commands on a cluster created with `cluster create`.
 class BackupIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = "3.6.18";
     private static final Duration DEADLINE = Duration.ofSeconds(30);
 
     @TempDir private static Path root;

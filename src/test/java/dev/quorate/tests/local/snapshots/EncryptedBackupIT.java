@@ -41,7 +41,7 @@ class EncryptedBackupIT {
         var recipient = tool("age-keygen -y '%s'".formatted(identity)).strip();
         var file = Files.writeString(directory.resolve("encrypted.yaml"), spec(recipient));
         quorate.succeed("cluster", "create", "encrypted", "-f", file.toString());
-        cluster = quorate.cluster("encrypted", "3.6.16");
+        cluster = quorate.cluster("encrypted", "3.6.18");
         new Etcdctl(cluster.programs(), cluster.tls())
                 .run(cluster.endpoints().getFirst(), "", "put", "name", "a secret value");
     }
@@ -87,7 +87,7 @@ class EncryptedBackupIT {
         assertThat(quorate.memberProcesses()).hasSize(1);
 
         restore("--identity", identity.toString()).expect(0);
-        var restored = quorate.cluster("restored", "3.6.16");
+        var restored = quorate.cluster("restored", "3.6.18");
         assertThat(restored.etcdctl(restored.endpoints().getFirst(), "get", "name"))
                 .contains("a secret value");
 
@@ -170,7 +170,7 @@ class EncryptedBackupIT {
         kind: EtcdCluster
         metadata: {name: encrypted}
         spec:
-          version: 3.6.16
+          version: 3.6.18
           members: 1
           hosts:
             - {name: local-1, local: true, address: 127.0.0.1, clientPort: %d, peerPort: %d, dataDir: %s}

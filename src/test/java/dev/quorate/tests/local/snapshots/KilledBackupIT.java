@@ -62,7 +62,7 @@ class KilledBackupIT {
 
     @BeforeAll
     static void create() throws Exception {
-        cluster = QUORATE.create("source", 1, "3.6.16");
+        cluster = QUORATE.create("source", 1, "3.6.18");
         QUORATE.succeed("cluster", "apply", "-c", "source", "--no-encryption", "--yes");
         var random = new Random(SEED);
         var value = new byte[VALUE_BYTES];

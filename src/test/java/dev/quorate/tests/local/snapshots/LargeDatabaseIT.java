@@ -54,7 +54,7 @@ class LargeDatabaseIT {
     static void fill() throws Exception {
         var file = Files.writeString(QUORATE.stateRoot().resolve("large.yaml"), spec());
         QUORATE.succeed("cluster", "create", "large", "-f", file.toString());
-        var cluster = QUORATE.cluster("large", "3.6.16");
+        var cluster = QUORATE.cluster("large", "3.6.18");
         write(cluster);
     }
 
@@ -64,7 +64,7 @@ class LargeDatabaseIT {
         kind: EtcdCluster
         metadata: {name: large}
         spec:
-          version: 3.6.16
+          version: 3.6.18
           members: 1
           hosts:
             - {name: local-1, local: true, address: 127.0.0.1, clientPort: %d, peerPort: %d, dataDir: %s}
@@ -159,7 +159,7 @@ class LargeDatabaseIT {
         assertThat(Files.size(file)).isGreaterThan(DATABASE_BYTES);
         assertThat(restored.json().path("verification").path("keys").asLong()).isEqualTo(VALUES);
         var data = stateRoot.resolve("returned");
-        var etcdutl = EtcdTestBinaries.of("3.6.16").directory().resolve("etcdutl");
+        var etcdutl = EtcdTestBinaries.of("3.6.18").directory().resolve("etcdutl");
         var tool =
                 new ProcessBuilder(
                                 etcdutl.toString(),

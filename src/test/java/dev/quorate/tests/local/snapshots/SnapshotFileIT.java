@@ -39,7 +39,7 @@ import java.util.regex.Pattern;
 /// Verifies, restores and imports snapshot files that etcd's own tools wrote.
 class SnapshotFileIT {
     private static final String OLD = "3.4.23";
-    private static final String NEW = "3.6.16";
+    private static final String NEW = "3.6.18";
     private static final String NO_CHECKSUM = "only the structure was checked";
 
     @TempDir private static Path fixtures;

@@ -67,7 +67,7 @@ class CachedEtcdStateStoreIT extends EtcdStateContract {
     void keepsLockAndCacheWhileOneMemberHangs() throws Exception {
         try (var three =
                 UnmanagedEtcd.start(
-                        "3.6.16", directory.resolve("etcd"), 3, UnmanagedEtcd.Transport.PLAIN)) {
+                        "3.6.18", directory.resolve("etcd"), 3, UnmanagedEtcd.Transport.PLAIN)) {
             var addresses = three.endpoints().stream().map(Object::toString).toList();
             var services =
                     TestServices.system(
@@ -116,7 +116,7 @@ class CachedEtcdStateStoreIT extends EtcdStateContract {
     void reportsFullDatabase() throws Exception {
         try (var small =
                 UnmanagedEtcd.start(
-                        "3.6.16",
+                        "3.6.18",
                         directory.resolve("etcd"),
                         1,
                         UnmanagedEtcd.Transport.PLAIN,

@@ -60,7 +60,7 @@ class SharedStateCommandsIT {
         state = StateEtcd.start(servers.resolve("state"));
         etcd =
                 UnmanagedEtcd.start(
-                                "3.6.16", servers.resolve("prod"), 1, UnmanagedEtcd.Transport.PLAIN)
+                                "3.6.18", servers.resolve("prod"), 1, UnmanagedEtcd.Transport.PLAIN)
                         .enableAuth();
         etcd.etcdctl("put", "key", "value");
     }
@@ -438,7 +438,7 @@ class SharedStateCommandsIT {
         kind: EtcdCluster
         metadata: {name: managed}
         spec:
-          version: 3.6.16
+          version: 3.6.18
           members: 1
           hosts:
             - {name: h1, address: %s, clientPort: %d}

@@ -28,7 +28,7 @@ class StateClusterIT {
 
     @Test
     void forgedValuesStopOnlyTheirClusterUntilTheStateIsRestored() throws Exception {
-        var state = quorate.create("state", 1, "3.6.16");
+        var state = quorate.create("state", 1, "3.6.18");
         var pki = directory.resolve("pki");
         quorate.succeed("certs", "issue", "managers", "-c", "state", "--to-dir", pki.toString());
         var variables =
@@ -44,7 +44,7 @@ class StateClusterIT {
         var shared = Quorate.forTheClass(variables);
         try (var etcd =
                 UnmanagedEtcd.start(
-                        "3.6.16", directory.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN)) {
+                        "3.6.18", directory.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN)) {
             var store = "file://" + Files.createDirectory(directory.resolve("backups"));
             for (var name : List.of("attacked", "other")) {
                 shared.succeed(

@@ -123,11 +123,11 @@ class AzureBackupsIT {
         reader.run("restore plan --latest --store-time now-1s --recovery-kit " + kit)
                 .expectRefusal(2, "cannot read the versions of Azure");
         reader.run(
-                        "restore run --to-time %s --as copy --local 1 --etcd-version 3.6.16 --yes --recovery-kit %s"
+                        "restore run --to-time %s --as copy --local 1 --etcd-version 3.6.18 --yes --recovery-kit %s"
                                 .formatted(beforeTheMistake, kit))
                 .expect(0);
 
-        CreatedCluster copy = newMachine.cluster("copy", "3.6.16");
+        CreatedCluster copy = newMachine.cluster("copy", "3.6.18");
         assertThat(copy.etcdctl(copy.endpoints().getFirst(), "get", "--prefix", "/order/").lines())
                 .containsExactly("/order/1", "in the snapshot", "/order/2", "in the archive");
         var owner = new Shell(newMachine, "AZURE_STORAGE_KEY=" + AzuriteServer.KEY);

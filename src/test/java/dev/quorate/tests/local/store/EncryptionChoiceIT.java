@@ -56,7 +56,7 @@ class EncryptionChoiceIT {
         server = S3Server.start(shared.resolve("s3"));
         etcd =
                 UnmanagedEtcd.start(
-                        "3.6.16", shared.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN);
+                        "3.6.18", shared.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN);
         etcd.etcdctl("put", "secret", "value");
     }
 
@@ -116,7 +116,7 @@ class EncryptionChoiceIT {
 
     @Test
     void choiceIsStoredAndInherited() throws Exception {
-        String create = "cluster create -c prod --local 1 --etcd-version 3.6.16" + store("a");
+        String create = "cluster create -c prod --local 1 --etcd-version 3.6.18" + store("a");
         run(create).expectRefusal(6, REFUSED, "--recovery-kit FILE");
         run(create + " --no-encryption --recovery-kit " + directory.resolve("kit"))
                 .expectRefusal(2, "cannot be used with --recovery-kit");
@@ -168,7 +168,7 @@ class EncryptionChoiceIT {
 
     @Test
     void everyOtherWayIntoANewRepositoryNeedsTheChoice() throws Exception {
-        quorate.create("prod", 1, "3.6.16");
+        quorate.create("prod", 1, "3.6.18");
         run("backup now -c prod").expect(0);
         Path snapshot = directory.resolve("snapshot.db");
         etcd.etcdctl("snapshot", "save", snapshot.toString());

@@ -86,7 +86,7 @@ class RansomwareIT {
                         kind: EtcdCluster
                         metadata: {name: prod}
                         spec:
-                          version: 3.6.16
+                          version: 3.6.18
                           members: 1
                           hosts: [{name: a, local: true, address: 127.0.0.1, clientPort: %d, peerPort: %d, dataDir: %s}]
                           hooks: {endpointsChanged: [/bin/true, %s]}
@@ -106,7 +106,7 @@ class RansomwareIT {
                                         server.endpoint(),
                                         first("(age1\\w+)", Files.readString(identity))));
         run("cluster create -f " + spec).expect(0);
-        cluster = quorate.cluster("prod", "3.6.16");
+        cluster = quorate.cluster("prod", "3.6.18");
     }
 
     @AfterEach

@@ -53,7 +53,7 @@ class RequestCountIT {
         try (var server = S3Server.startWithoutSignatures(root.resolve("s3"));
                 var proxy = FaultyProxy.inFrontOf(server.endpoint())) {
             server.createBucket("backups");
-            var cluster = OWNER.create("prod", 1, "3.6.16");
+            var cluster = OWNER.create("prod", 1, "3.6.18");
             OWNER.succeed("cluster", "apply", "-c", "prod", "--no-encryption", "--yes");
             var key = SigningKey.load(cluster.directory().resolve("pki/signer/key.pem"));
             // After the generated history, the cluster's first backup would be suspect.

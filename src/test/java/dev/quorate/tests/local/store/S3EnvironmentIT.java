@@ -309,7 +309,7 @@ class S3EnvironmentIT {
                 kind: EtcdCluster
                 metadata: {name: dev}
                 spec:
-                  version: 3.6.16
+                  version: 3.6.18
                   members: 1
                   hosts: [{name: a, local: true}]
                   backup:
@@ -343,7 +343,7 @@ class S3EnvironmentIT {
         try (var gateway = S3Server.startBelow(work.resolve("s3"), "/storage/v1");
                 var etcd =
                         UnmanagedEtcd.start(
-                                "3.6.16", work.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN)) {
+                                "3.6.18", work.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN)) {
             gateway.createBucket("backups");
             String url = gateway.endpoint() + "/storage/v1";
             etcd.etcdctl("put", "key", "value");
@@ -427,7 +427,7 @@ class S3EnvironmentIT {
                 "HTTPS_PROXY=%1$s http_proxy=%1$s GRPC_PROXY_EXP=%1$s QUORATE_JAVA_OPTS=%2$s"
                         .formatted(dead, properties);
 
-        run(proxies, "cluster create dev --local 1 --etcd-version " + "3.6.16").expect(0);
+        run(proxies, "cluster create dev --local 1 --etcd-version " + "3.6.18").expect(0);
         run(proxies, "etcdctl -c dev -- put key value").expect(0);
         run(proxies, "backup now -c dev").expect(0);
         run(proxies, "certs status -c dev").expect(0);
@@ -438,7 +438,7 @@ class S3EnvironmentIT {
     void listsClustersOfStoreInEmptyStateDirectory() throws Exception {
         var store =
                 " --store s3://backups/listed --s3-path-style --s3-endpoint " + server.endpoint();
-        quorate.create("dev", 1, "3.6.16");
+        quorate.create("dev", 1, "3.6.18");
         run(KEYS, "backup now -c dev --no-encryption" + store).expect(0);
         Files.writeString(
                 Files.createDirectories(directory.resolve("data/backups/listed/other"))
@@ -465,7 +465,7 @@ class S3EnvironmentIT {
         String output;
         try (var etcd =
                 UnmanagedEtcd.start(
-                        "3.6.16", work.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN)) {
+                        "3.6.18", work.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN)) {
             etcd.etcdctl("put", "key", "value");
             output =
                     run(
@@ -504,7 +504,7 @@ class S3EnvironmentIT {
             throws Exception {
         try (var etcd =
                 UnmanagedEtcd.start(
-                        "3.6.16", work.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN)) {
+                        "3.6.18", work.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN)) {
             Path file =
                     Files.writeString(
                             work.resolve("prod.yaml"),

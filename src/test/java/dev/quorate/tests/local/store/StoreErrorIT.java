@@ -32,7 +32,7 @@ class StoreErrorIT {
     @Test
     void blamesSpecOrFlagForUnreachableStore() throws Exception {
         var dead = "http://127.0.0.1:" + TestPorts.free();
-        var spec = QUORATE.create("dev", 1, "3.6.16").directory().resolve("cluster.yaml");
+        var spec = QUORATE.create("dev", 1, "3.6.18").directory().resolve("cluster.yaml");
         Files.writeString(
                 spec,
                 Files.readString(spec).replaceFirst("(?ms)^  backup:.*", "")

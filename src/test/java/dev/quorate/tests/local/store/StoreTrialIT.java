@@ -198,7 +198,7 @@ class StoreTrialIT {
         proxy.setBehavior(StoreTrialIT::demandAes256);
         try (var etcd =
                 UnmanagedEtcd.start(
-                        "3.6.16", directory.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN)) {
+                        "3.6.18", directory.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN)) {
             var adopt = new ArrayList<>(List.of("cluster", "adopt", "-c", "prod", "--yes"));
             adopt.addAll(etcd.adoptFlags());
             adopt.addAll(address().arguments());
@@ -257,7 +257,7 @@ class StoreTrialIT {
                 writeSpec(
                         directory,
                         "managed",
-                        "version: 3.6.16, members: 1, hosts: [{name: h1, local: true, address: 127.0.0.1, clientPort: %d, peerPort: %d, dataDir: '%s'}]"
+                        "version: 3.6.18, members: 1, hosts: [{name: h1, local: true, address: 127.0.0.1, clientPort: %d, peerPort: %d, dataDir: '%s'}]"
                                 .formatted(
                                         TestPorts.free(),
                                         TestPorts.free(),

@@ -55,7 +55,7 @@ class UnreliableBoundariesIT {
         proxy = FaultyProxy.inFrontOf(server.endpoint());
         etcd =
                 UnmanagedEtcd.start(
-                        "3.6.16", root.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN);
+                        "3.6.18", root.resolve("etcd"), 1, UnmanagedEtcd.Transport.PLAIN);
     }
 
     @AfterAll

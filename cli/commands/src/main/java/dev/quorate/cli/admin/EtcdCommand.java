@@ -9,5 +9,5 @@ import picocli.CommandLine.Command;
         name = "etcd",
         description = "List and install etcd binaries",
         footerHeading = "%nExamples:%n",
-        footer = {"  quorate etcd list", "  quorate etcd install 3.6.16"})
+        footer = {"  quorate etcd list", "  quorate etcd install 3.6.18"})
 public final class EtcdCommand extends CommandGroup {}

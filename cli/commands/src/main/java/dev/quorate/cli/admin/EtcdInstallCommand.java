@@ -33,16 +33,16 @@ import java.nio.file.Path;
                 + " other user runs it with their own rights."
         },
         footer = {
-            "  quorate etcd install 3.6.16",
-            "  quorate etcd install 3.6.16 --from etcd-v3.6.16-linux-amd64.tar.gz",
-            "  quorate etcd install 3.6.16 --platform linux-arm64",
+            "  quorate etcd install 3.6.18",
+            "  quorate etcd install 3.6.18 --from etcd-v3.6.18-linux-amd64.tar.gz",
+            "  quorate etcd install 3.6.18 --platform linux-arm64",
             "  quorate etcd install -c prod --from-cluster"
         })
 public final class EtcdInstallCommand extends BaseCommand {
     @Parameters(
             paramLabel = "VERSION",
             arity = "0..1",
-            description = "etcd version, such as 3.6.16.")
+            description = "etcd version, such as 3.6.18.")
     private @Nullable String version;
 
     @Option(

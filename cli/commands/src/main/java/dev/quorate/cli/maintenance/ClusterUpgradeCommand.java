@@ -23,8 +23,8 @@ import java.io.IOException;
             "Run the same command again to resume an interrupted upgrade."
         },
         footer = {
-            "  quorate cluster upgrade 3.7.3 -c prod",
-            "  quorate cluster upgrade 3.7.3 -c prod --dry-run"
+            "  quorate cluster upgrade 3.7.5 -c prod",
+            "  quorate cluster upgrade 3.7.5 -c prod --dry-run"
         })
 @OverrideOptions.Checks({SafetyCheck.QUORUM_MARGIN, SafetyCheck.PREFLIGHT})
 public final class ClusterUpgradeCommand extends ChangeCommand {

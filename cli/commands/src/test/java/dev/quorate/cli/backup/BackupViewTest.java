@@ -75,8 +75,8 @@ class BackupViewTest {
 
         expect(
                 VerificationLevel.RESTORED,
-                new Restored("3.6.16", 110, 7, 3_900),
-                "restored at revision 110 with etcd 3.6.16, 7 keys compared, serving after 3.90s",
+                new Restored("3.6.18", 110, 7, 3_900),
+                "restored at revision 110 with etcd 3.6.18, 7 keys compared, serving after 3.90s",
                 "\"keys\":7");
         expect(
                 VerificationLevel.HASHKV,

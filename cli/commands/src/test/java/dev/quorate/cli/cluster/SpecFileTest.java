@@ -43,7 +43,7 @@ class SpecFileTest {
                 kind: EtcdCluster
                 metadata: {name: dev}
                 spec:
-                  version: 3.6.16
+                  version: 3.6.18
                   members: 1
                   hosts:
                     - {name: local-1, local: true, address: 127.0.0.1, clientPort: 2379, peerPort: 2380, dataDir: /srv/etcd}
@@ -78,12 +78,12 @@ class SpecFileTest {
     /// the version of its backup.
     @ParameterizedTest
     @CsvSource({
-        "1, 1, 3.6.16",
-        "2, 2, 3.6.16",
-        "2, 3, 3.6.16",
-        "4, 5, 3.7.3",
-        "6, 7, 3.6.16",
-        "3, 2, 3.6.16",
+        "1, 1, 3.6.18",
+        "2, 2, 3.6.18",
+        "2, 3, 3.6.18",
+        "4, 5, 3.7.5",
+        "6, 7, 3.6.18",
+        "3, 2, 3.6.18",
         "3, 3, 3.5.1"
     })
     void acceptsTheStoredSpec(int members, int hosts, String version) throws Exception {

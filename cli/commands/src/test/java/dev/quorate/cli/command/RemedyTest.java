@@ -539,7 +539,7 @@ class RemedyTest {
             // Validating flags would require the etcd binary.
             var spec = cluster.spec().withFlags(Map.of());
             Files.writeString(fixed, SpecWriter.yaml(spec));
-            cluster.write(spec.withVersion(EtcdVersion.parse("3.5.35")));
+            cluster.write(spec.withVersion(EtcdVersion.parse("3.5.37")));
         }
         var putRight =
                 "set version: %s in $QUORATE_HOME/clusters/dev/".formatted(EtcdVersion.DEFAULT);
@@ -547,7 +547,7 @@ class RemedyTest {
         var applied = shell.run("cluster", "apply", "-c", "dev", "--yes");
         assertThat(applied.exit()).as(applied.err()).isEqualTo(Failure.REFUSED.exitCode());
         assertThat(applied.err())
-                .contains("next:  " + putRight, "quorate cluster upgrade 3.5.35 -c dev");
+                .contains("next:  " + putRight, "quorate cluster upgrade 3.5.37 -c dev");
         assertThat(shell.run("cluster", "apply", "--dry-run", "dev").err()).contains(putRight);
 
         var again = shell.run("cluster", "apply", "--dry-run", "dev", "-f", fixed.toString());

@@ -222,7 +222,7 @@ record ClusterFixture(StoredClusterState state, ManagedSpec spec) {
                         100,
                         100 - 10L * index,
                         42,
-                        "3.6.16",
+                        "3.6.18",
                         "3.6.0",
                         8192,
                         4096,

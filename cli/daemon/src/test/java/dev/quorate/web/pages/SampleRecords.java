@@ -173,7 +173,7 @@ final class SampleRecords {
                 "",
                 Optional.of(index == 0 ? "leader" : "follower"),
                 up ? MemberStatus.State.HEALTHY : MemberStatus.State.DOWN,
-                answered.map(_ -> "3.6.16"),
+                answered.map(_ -> "3.6.18"),
                 Optional.of("https://192.0.2.1" + index + ":2379"),
                 Optional.empty(),
                 answered.map(_ -> 1200L << 20),

@@ -60,7 +60,7 @@ class BackupResultsTest {
                         "uid",
                         LINEAGE,
                         LINEAGE.clusterId(),
-                        "3.6.16",
+                        "3.6.18",
                         "3.6.0",
                         new Manifest.Source("dev-1", new MemberId(1), revision),
                         revision,

@@ -121,7 +121,7 @@ class PerformanceRecorderTest {
                                     9,
                                     9,
                                     5,
-                                    "3.6.16",
+                                    "3.6.18",
                                     "3.6.0",
                                     1,
                                     1,

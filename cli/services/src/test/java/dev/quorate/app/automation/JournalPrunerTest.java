@@ -169,7 +169,7 @@ class JournalPrunerTest {
                         NOW);
         for (var step : steps) {
             writer.intent(step, "", NOW);
-            writer.done(step, Map.of(StepExecutor.VERSION, "3.6.16"), NOW);
+            writer.done(step, Map.of(StepExecutor.VERSION, "3.6.18"), NOW);
         }
         writer.close("done", NOW.plusSeconds(1));
         all.add(new Operation(writer.id(), writer.written()));

@@ -42,7 +42,7 @@ public class DrillServiceTest {
                     "uid",
                     new LineageId("00000000000000c1-aa"),
                     ClusterId.parse("00000000000000c1"),
-                    "3.6.16",
+                    "3.6.18",
                     "3.6.0",
                     new Manifest.Source("dev-1", new MemberId(1), 100),
                     100,
@@ -80,7 +80,7 @@ public class DrillServiceTest {
                 BASE.id(),
                 revision,
                 "latest",
-                "3.6.16",
+                "3.6.18",
                 1,
                 keys,
                 0,
@@ -119,7 +119,7 @@ public class DrillServiceTest {
         assertThat(verification.id()).isEqualTo(BASE.id());
         assertThat(verification.level()).isEqualTo(VerificationLevel.RESTORED);
         assertThat(verification.evidence())
-                .contains(new VerificationEvidence.Restored("3.6.16", revision, 9, 5000));
+                .contains(new VerificationEvidence.Restored("3.6.18", revision, 9, 5000));
     }
 
     @Test

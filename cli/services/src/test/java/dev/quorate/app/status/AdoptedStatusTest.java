@@ -478,7 +478,7 @@ class AdoptedStatusTest {
                             100,
                             100,
                             alone ? separateRevision : 100,
-                            "3.6.16",
+                            "3.6.18",
                             "",
                             0,
                             0,

@@ -27,7 +27,7 @@ class VersionNotesTest {
     @ParameterizedTest
     @CsvSource({
         "3.4.45, support for etcd 3.4 ended on 2026-06-01",
-        "3.6.4, etcd 3.6.4 has 1 known defect",
+        "3.6.17, etcd 3.6.17 has 2 known defects",
         "3.99.1, Quorate is not tested with etcd 3.99"
     })
     void aNoteChangesNoVerdict(String version, String message) {
@@ -45,8 +45,8 @@ class VersionNotesTest {
     }
 
     @Test
-    void anOlderPatchWithoutADefectHasNoNote() {
-        assertThat(notes("3.6.5")).isEmpty();
+    void aPatchWithoutADefectHasNoNote() {
+        assertThat(notes("3.6.18")).isEmpty();
     }
 
     @Test

@@ -8,7 +8,7 @@ public interface ReleaseProgress {
 
     /// Reports the start of a phase.
     ///
-    /// @param text a step line, such as `Downloading etcd-v3.6.16-linux-amd64.tar.gz`
+    /// @param text a step line, such as `Downloading etcd-v3.6.18-linux-amd64.tar.gz`
     void phase(String text);
 
     /// Reports progress in the current phase.

@@ -15,10 +15,10 @@ class CorruptionChecksTest {
     @Test
     void enablesChecksWithEachVersionsFlags() {
         assertThat(added("3.4.23", Map.of())).isEqualTo(Map.of(INITIAL, "true"));
-        assertThat(added("3.5.35", Map.of()))
+        assertThat(added("3.5.37", Map.of()))
                 .isEqualTo(Map.of(INITIAL, "true", COMPACTION, "true"));
-        assertThat(added("3.6.16", Map.of()))
-                .isEqualTo(added("3.7.3", Map.of()))
+        assertThat(added("3.6.18", Map.of()))
+                .isEqualTo(added("3.7.5", Map.of()))
                 .isEqualTo(
                         Map.of("feature-gates", "InitialCorruptCheck=true,CompactHashCheck=true"));
     }
@@ -38,16 +38,16 @@ class CorruptionChecksTest {
 
     @Test
     void keepsOtherFlags() {
-        assertThat(added("3.5.35", Map.of("snapshot-count", "10")))
+        assertThat(added("3.5.37", Map.of("snapshot-count", "10")))
                 .containsEntry("snapshot-count", "10")
                 .hasSize(3);
     }
 
     @Test
     void specOverridesChecks() {
-        assertThat(added("3.5.35", Map.of(INITIAL, "false")))
+        assertThat(added("3.5.37", Map.of(INITIAL, "false")))
                 .isEqualTo(Map.of(INITIAL, "false", COMPACTION, "true"));
-        assertThat(added("3.6.16", Map.of("feature-gates", "CompactHashCheck=false")))
+        assertThat(added("3.6.18", Map.of("feature-gates", "CompactHashCheck=false")))
                 .isEqualTo(
                         Map.of("feature-gates", "CompactHashCheck=false,InitialCorruptCheck=true"));
     }
@@ -56,13 +56,13 @@ class CorruptionChecksTest {
     /// (server/embed/config.go).
     @Test
     void omitsFeatureGateWhenSpecUsesOldFlag() {
-        assertThat(added("3.6.16", Map.of(INITIAL, "true")))
+        assertThat(added("3.6.18", Map.of(INITIAL, "true")))
                 .isEqualTo(Map.of(INITIAL, "true", "feature-gates", "CompactHashCheck=true"));
     }
 
     @Test
     void mergesWithFeatureGatesInSpec() {
-        assertThat(added("3.7.3", Map.of("feature-gates", "StopGRPCServiceOnDefrag=true")))
+        assertThat(added("3.7.5", Map.of("feature-gates", "StopGRPCServiceOnDefrag=true")))
                 .isEqualTo(
                         Map.of(
                                 "feature-gates",

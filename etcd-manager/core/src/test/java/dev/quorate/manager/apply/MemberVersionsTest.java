@@ -15,10 +15,10 @@ import java.util.Optional;
 
 /// Tests which etcd version a member is started with.
 class MemberVersionsTest {
-    private static final EtcdVersion OLD = EtcdVersion.parse("3.6.16");
-    private static final EtcdVersion NEW = EtcdVersion.parse("3.7.3");
+    private static final EtcdVersion OLD = EtcdVersion.parse("3.6.18");
+    private static final EtcdVersion NEW = EtcdVersion.parse("3.7.5");
     private static final Shape SHAPE =
-            Shape.of(Shape.Condition.HEALTHY, Shape.Condition.DEAD).on("3.5.35");
+            Shape.of(Shape.Condition.HEALTHY, Shape.Condition.DEAD).on("3.5.37");
     private static final MemberVersions MIXED = new MemberVersions(Map.of("c-1", NEW, "c-2", OLD));
 
     @Test

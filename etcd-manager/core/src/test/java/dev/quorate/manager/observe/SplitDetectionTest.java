@@ -141,7 +141,7 @@ class SplitDetectionTest {
                                     9,
                                     9,
                                     5,
-                                    "3.6.16",
+                                    "3.6.18",
                                     "",
                                     0,
                                     0,

@@ -129,8 +129,8 @@ class DegradedConditionsTest {
         var refusal = WatchedCluster.of(shape).withSpec(shape.on("3.6.11").spec(3)).refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.DRIFT);
-        assertThat(refusal.problem()).contains("etcd version is 3.6.16, expected 3.6.11");
-        assertThat(refusal.remedy().text()).isEqualTo("quorate cluster upgrade 3.6.16 -c c");
+        assertThat(refusal.problem()).contains("etcd version is 3.6.18, expected 3.6.11");
+        assertThat(refusal.remedy().text()).isEqualTo("quorate cluster upgrade 3.6.18 -c c");
     }
 
     @Test

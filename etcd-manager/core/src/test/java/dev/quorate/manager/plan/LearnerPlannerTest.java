@@ -336,7 +336,7 @@ class LearnerPlannerTest {
                         index,
                         index,
                         900,
-                        "3.6.16",
+                        "3.6.18",
                         "",
                         1 << 20,
                         1 << 19,

@@ -26,38 +26,38 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.Optional;
 
-/// Tests the decisions of an upgrade from etcd 3.6.16.
+/// Tests the decisions of an upgrade from etcd 3.6.18.
 class RolloutPlannerTest {
     private static final Shape THREE = Shape.of(HEALTHY, HEALTHY, HEALTHY);
     private static final Shape ONE_DOWN = Shape.of(HEALTHY, HEALTHY, DEAD);
 
     @Test
     void upgradesFollowersFirstAndTransfersLeadership() {
-        var preview = preview(THREE, "3.7.3", 6);
+        var preview = preview(THREE, "3.7.5", 6);
 
         assertThat(steps(preview))
                 .containsExactly(
                         "stop c-2 on h2",
-                        "start c-2 on h2 with etcd 3.7.3",
+                        "start c-2 on h2 with etcd 3.7.5",
                         "stop c-3 on h3",
-                        "start c-3 on h3 with etcd 3.7.3",
+                        "start c-3 on h3 with etcd 3.7.5",
                         "transfer leadership to c-2",
                         "stop c-1 on h1",
-                        "start c-1 on h1 with etcd 3.7.3");
-        assertThat(preview.end()).isEqualTo(new Decision.Converged("3/3 members run etcd 3.7.3"));
+                        "start c-1 on h1 with etcd 3.7.5");
+        assertThat(preview.end()).isEqualTo(new Decision.Converged("3/3 members run etcd 3.7.5"));
     }
 
     @Test
     void enablesDowngradeOnlyIfClusterVersionWasRaised() {
-        assertThat(steps(preview(THREE, "3.5.35", 6)))
+        assertThat(steps(preview(THREE, "3.5.37", 6)))
                 .hasSize(8)
-                .startsWith("enable the downgrade to etcd 3.5.35");
-        assertThat(steps(preview(THREE, "3.5.35", 5))).hasSize(7).startsWith("stop c-2 on h2");
+                .startsWith("enable the downgrade to etcd 3.5.37");
+        assertThat(steps(preview(THREE, "3.5.37", 5))).hasSize(7).startsWith("stop c-2 on h2");
     }
 
     @Test
     void waitsUntilEveryMemberReportsTheClusterVersion() {
-        var history = history(THREE, "3.6.16");
+        var history = history(THREE, "3.6.18");
 
         assertThat(decide(THREE, history, new ClusterVersion(5, 6, false), 0))
                 .isInstanceOf(Wait.class);
@@ -69,29 +69,29 @@ class RolloutPlannerTest {
 
     @Test
     void refusesToBeginWithMemberDownOrLearnerOrSingleVoter() {
-        assertThat(((Refuse) preview(ONE_DOWN, "3.7.3", 6).end()).remedy().text())
+        assertThat(((Refuse) preview(ONE_DOWN, "3.7.5", 6).end()).remedy().text())
                 .isEqualTo("quorate member start c-3 -c c");
         assertThat(
                         ((Refuse)
                                         preview(
                                                         Shape.of(
                                                                 HEALTHY, HEALTHY, HEALTHY, LEARNER),
-                                                        "3.7.3",
+                                                        "3.7.5",
                                                         6)
                                                 .end())
                                 .problem())
                 .endsWith("c-4 is a learner");
-        assertThat(((Refuse) preview(Shape.of(HEALTHY), "3.7.3", 6).end()).remedy().text())
+        assertThat(((Refuse) preview(Shape.of(HEALTHY), "3.7.5", 6).end()).remedy().text())
                 .startsWith(
                         "check that clients can tolerate an outage, then run:\n"
-                            + "quorate cluster upgrade 3.7.3 -c c --override quorum-margin --reason"
+                            + "quorate cluster upgrade 3.7.5 -c c --override quorum-margin --reason"
                             + " REASON");
     }
 
     @Test
     void startsMemberWhoseTurnWasInterrupted() {
         assertThat(step(decide(ONE_DOWN, inTurn(ONE_DOWN, 0), ClusterVersion.of(6), 0)))
-                .isEqualTo("start c-3 on h3 with etcd 3.7.3");
+                .isEqualTo("start c-3 on h3 with etcd 3.7.5");
     }
 
     @Test
@@ -99,7 +99,7 @@ class RolloutPlannerTest {
         var history = inTurn(ONE_DOWN, 1);
 
         assertThat(step(decide(ONE_DOWN, history, ClusterVersion.of(6), 0)))
-                .isEqualTo("start c-3 on h3 with etcd 3.6.16");
+                .isEqualTo("start c-3 on h3 with etcd 3.6.18");
         assertThat(step(decide(ONE_DOWN, history, new ClusterVersion(6, 7, false), 0)))
                 .isEqualTo("start c-3 on h3");
         assertThat(new Planner().decide(ONE_DOWN.spec(3), ONE_DOWN.view(), history, Shape.NOW))
@@ -130,7 +130,7 @@ class RolloutPlannerTest {
     }
 
     private static ClusterHistory inTurn(Shape shape, int starts) {
-        return history(shape, "3.7.3").withTurn(Optional.of(new RolloutTurn("h3", starts, "")));
+        return history(shape, "3.7.5").withTurn(Optional.of(new RolloutTurn("h3", starts, "")));
     }
 
     private static Decision decide(

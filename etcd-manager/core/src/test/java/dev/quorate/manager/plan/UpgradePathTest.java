@@ -19,13 +19,13 @@ import java.util.stream.Stream;
 class UpgradePathTest {
     @ParameterizedTest
     @CsvSource({
-        "3.4.23,3.5.35",
-        "3.5.32,3.6.16",
-        "3.6.11,3.7.3",
-        "3.6.1,3.6.16",
-        "3.6.16,3.6.1",
-        "3.7.3,3.6.16",
-        "3.6.1,3.5.35",
+        "3.4.23,3.5.37",
+        "3.5.32,3.6.18",
+        "3.6.11,3.7.5",
+        "3.6.1,3.6.18",
+        "3.6.18,3.6.1",
+        "3.7.5,3.6.18",
+        "3.6.1,3.5.37",
         "3.4.45,3.4.23"
     })
     void allowsPatchReleaseOrOneMinorVersion(String from, String to) {
@@ -34,11 +34,11 @@ class UpgradePathTest {
 
     @ParameterizedTest
     @CsvSource({
-        "3.4.23,3.7.1,3.5.35 3.6.16 3.7.1",
-        "3.5.31,3.6.16,3.5.35 3.6.16",
-        "3.6.10,3.7.3,3.6.16 3.7.3",
-        "3.5.21,3.7.3,3.5.35 3.6.16 3.7.3",
-        "3.7.3,3.5.33,3.6.16 3.5.33"
+        "3.4.23,3.7.1,3.5.37 3.6.18 3.7.1",
+        "3.5.31,3.6.18,3.5.37 3.6.18",
+        "3.6.10,3.7.5,3.6.18 3.7.5",
+        "3.5.21,3.7.5,3.5.37 3.6.18 3.7.5",
+        "3.7.5,3.5.33,3.6.18 3.5.33"
     })
     void listsEveryUpgradeOfALongerJump(String from, String to, String chain) {
         assertThat(check(from, to).orElseThrow().remedy().text().lines())
@@ -50,7 +50,7 @@ class UpgradePathTest {
 
     @Test
     void refusesDowngradeToOldestMinorVersion() {
-        assertThat(check("3.5.35", "3.4.45").orElseThrow().problem())
+        assertThat(check("3.5.37", "3.4.45").orElseThrow().problem())
                 .contains("no online downgrade");
     }
 
@@ -63,22 +63,22 @@ class UpgradePathTest {
 
     @Test
     void anOldSpecFileIsCorrectedBeforeADowngradeIsOffered() {
-        ManagedSpec file = Shape.of(Shape.Condition.HEALTHY).on("3.5.35").spec(1);
+        ManagedSpec file = Shape.of(Shape.Condition.HEALTHY).on("3.5.37").spec(1);
 
         assertThat(
-                        UpgradePath.notByApplying(file, EtcdVersion.parse("3.6.16"), "prod.yaml")
+                        UpgradePath.notByApplying(file, EtcdVersion.parse("3.6.18"), "prod.yaml")
                                 .remedy()
                                 .lines())
                 .satisfiesExactly(
-                        first -> assertThat(first).contains("set version: 3.6.16 in prod.yaml"),
+                        first -> assertThat(first).contains("set version: 3.6.18 in prod.yaml"),
                         second ->
                                 assertThat(second)
-                                        .contains("cluster upgrade 3.5.35", "only if a downgrade"));
+                                        .contains("cluster upgrade 3.5.37", "only if a downgrade"));
         assertThat(
                         UpgradePath.notByApplying(file, EtcdVersion.parse("3.4.23"), "prod.yaml")
                                 .remedy()
                                 .first()
                                 .text())
-                .contains("cluster upgrade 3.5.35");
+                .contains("cluster upgrade 3.5.37");
     }
 }

@@ -26,7 +26,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /// Tests concurrent and interrupted installations.
 class ConcurrentInstallTest {
-    private static final EtcdVersion WANTED = EtcdVersion.parse("3.6.16");
+    private static final EtcdVersion WANTED = EtcdVersion.parse("3.6.18");
     private static final int LIMIT_SECONDS = 60;
 
     @TempDir Path directory;
@@ -40,15 +40,15 @@ class ConcurrentInstallTest {
     @BeforeEach
     void startMirror() throws IOException {
         bench = new TestMachine(directory);
-        var archive = TestMachine.archive("3.6.16");
-        var sums = TestMachine.digest(archive) + "  etcd-v3.6.16-linux-amd64.tar.gz\n";
+        var archive = TestMachine.archive("3.6.18");
+        var sums = TestMachine.digest(archive) + "  etcd-v3.6.18-linux-amd64.tar.gz\n";
         mirror = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         mirror.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
         bench.with(
                 "QUORATE_ETCD_SHA256SUMS",
                 Files.writeString(directory.resolve("SHA256SUMS"), sums));
         mirror.createContext(
-                "/v3.6.16/etcd-v3.6.16-linux-amd64.tar.gz",
+                "/v3.6.18/etcd-v3.6.18-linux-amd64.tar.gz",
                 exchange -> {
                     downloads.incrementAndGet();
                     exchange.sendResponseHeaders(200, archive.length);
@@ -89,7 +89,7 @@ class ConcurrentInstallTest {
     void succeedsAfterKilledInstallation() throws Exception {
         var killed = installElsewhere();
         await(downloading);
-        var partial = bench.cached("3.6.16").resolveSibling(".partial-linux-amd64");
+        var partial = bench.cached("3.6.18").resolveSibling(".partial-linux-amd64");
         assertThat(partial).exists();
         killed.destroyForcibly();
         assertThat(exitCode(killed)).isNotZero();

@@ -20,7 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 class FindReleaseTest {
-    private static final EtcdVersion WANTED = EtcdVersion.parse("3.6.16");
+    private static final EtcdVersion WANTED = EtcdVersion.parse("3.6.18");
 
     @TempDir Path directory;
     TestMachine bench;
@@ -32,15 +32,15 @@ class FindReleaseTest {
 
     @Test
     void searchesConfiguredDirectoriesThenCacheThenPath() throws Exception {
-        TestMachine.binaries(bench.path(), "3.6.16");
+        TestMachine.binaries(bench.path(), "3.6.18");
         assertThat(bench.releases().find(WANTED))
                 .hasValueSatisfying(b -> assertThat(b.origin()).isEqualTo(ReleaseOrigin.ON_PATH));
 
-        var elsewhere = TestMachine.binaries(bench.directory("elsewhere"), "3.6.16");
+        var elsewhere = TestMachine.binaries(bench.directory("elsewhere"), "3.6.18");
         bench.releases().importFrom(WANTED, elsewhere, null, ReleaseProgress.SILENT);
         assertThat(bench.releases().find(WANTED))
                 .hasValueSatisfying(
-                        b -> assertThat(b.directory()).isEqualTo(bench.cached("3.6.16")));
+                        b -> assertThat(b.directory()).isEqualTo(bench.cached("3.6.18")));
 
         bench.with("QUORATE_ETCD_BIN", bench.directory("none") + ":" + elsewhere);
         assertThat(bench.releases().find(WANTED))
@@ -48,11 +48,11 @@ class FindReleaseTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.6.16", "v3.6.16"})
+    @ValueSource(strings = {"3.6.18", "v3.6.18"})
     void searchesSubdirectoryNamedAfterVersion(String name) throws Exception {
         var configured = bench.directory("configured");
-        var holder = TestMachine.binaries(configured.resolve(name), "3.6.16");
-        TestMachine.binaries(configured.resolve("3.5.35"), "3.5.35");
+        var holder = TestMachine.binaries(configured.resolve(name), "3.6.18");
+        TestMachine.binaries(configured.resolve("3.5.37"), "3.5.37");
         bench.with("QUORATE_ETCD_BIN", configured);
 
         assertThat(bench.releases().find(WANTED))
@@ -61,22 +61,22 @@ class FindReleaseTest {
 
     @Test
     void findsABundledReleaseForAnyPatchOfItsMinorVersion() throws Exception {
-        TestMachine.binaries(bench.directory("bundled/3.5.35"), "3.5.35");
-        TestMachine.binaries(bench.directory("bundled/3.6.16"), "3.6.16");
+        TestMachine.binaries(bench.directory("bundled/3.5.37"), "3.5.37");
+        TestMachine.binaries(bench.directory("bundled/3.6.18"), "3.6.18");
         bench.with("QUORATE_BUNDLED_ETCD", bench.directory("bundled"));
 
         EtcdBinaries found = bench.releases().findMinor(EtcdVersion.parse("3.5.16")).orElseThrow();
 
         assertThat(found.origin()).isEqualTo(ReleaseOrigin.BUNDLED);
-        assertThat(found.directory()).isEqualTo(bench.directory("bundled/3.5.35"));
-        assertThat(bench.releases().findMinor(EtcdVersion.parse("3.7.3"))).isEmpty();
+        assertThat(found.directory()).isEqualTo(bench.directory("bundled/3.5.37"));
+        assertThat(bench.releases().findMinor(EtcdVersion.parse("3.7.5"))).isEmpty();
     }
 
     @Test
     void skipsWrongVersionRegardlessOfDirectoryName() throws Exception {
-        TestMachine.binaries(bench.directory("configured").resolve("3.6.16"), "3.6.15");
+        TestMachine.binaries(bench.directory("configured").resolve("3.6.18"), "3.6.15");
         bench.with("QUORATE_ETCD_BIN", bench.directory("configured"));
-        TestMachine.binaries(bench.path(), "3.6.16");
+        TestMachine.binaries(bench.path(), "3.6.18");
 
         assertThat(bench.releases().find(WANTED))
                 .hasValueSatisfying(b -> assertThat(b.origin()).isEqualTo(ReleaseOrigin.ON_PATH));
@@ -85,7 +85,7 @@ class FindReleaseTest {
     @ParameterizedTest
     @ValueSource(strings = {"etcdctl", "etcdutl"})
     void skipsEtcdWithMissingOrMismatchedTools(String tool) throws Exception {
-        TestMachine.binaries(bench.path(), "3.6.16");
+        TestMachine.binaries(bench.path(), "3.6.18");
         Files.delete(bench.path().resolve(tool));
         assertThat(bench.releases().find(WANTED)).isEmpty();
 
@@ -107,7 +107,7 @@ class FindReleaseTest {
 
     @Test
     void skipsBinaryThatCannotRun() throws Exception {
-        TestMachine.binaries(bench.path(), "3.6.16");
+        TestMachine.binaries(bench.path(), "3.6.18");
         Files.write(bench.path().resolve("etcd"), new byte[] {0x7f, 'E', 'L', 'F', 9, 9, 9, 9});
 
         assertThat(bench.releases().find(WANTED)).isEmpty();
@@ -115,10 +115,10 @@ class FindReleaseTest {
 
     @Test
     void removesEtcdVariablesFromProbeEnvironment() throws Exception {
-        TestMachine.binaries(bench.path(), "3.6.16");
+        TestMachine.binaries(bench.path(), "3.6.18");
         TestMachine.executable(
                 bench.path().resolve("etcd"),
-                "echo \"etcd Version: ${ETCD_NAME:-3.6.16}\"; echo \"$ETCD_UNSUPPORTED_ARCH\"\n");
+                "echo \"etcd Version: ${ETCD_NAME:-3.6.18}\"; echo \"$ETCD_UNSUPPORTED_ARCH\"\n");
         bench.with("ETCD_NAME", "leaked");
 
         assertThat(bench.releases().find(WANTED)).isPresent();
@@ -126,7 +126,7 @@ class FindReleaseTest {
 
     @Test
     void pinsBinariesAndReportsChangeWithBothDigests() throws Exception {
-        TestMachine.binaries(bench.path(), "3.6.16");
+        TestMachine.binaries(bench.path(), "3.6.18");
         var first = bench.releases().find(WANTED).orElseThrow();
         assertThat(first.verified(EtcdBinary.ETCD)).isEqualTo(bench.path().resolve("etcd"));
 
@@ -141,13 +141,13 @@ class FindReleaseTest {
                 .hasMessageContaining(first.digest(EtcdBinary.ETCD).hex())
                 .hasMessageContaining(Sha256.of(bench.path().resolve("etcd")).hex());
         assertThat(refusal.remedy().text())
-                .contains("quorate etcd install 3.6.16")
+                .contains("quorate etcd install 3.6.18")
                 .contains("--from " + bench.path());
     }
 
     @Test
     void doesNotRunChangedBinaryToProbeVersion() throws Exception {
-        TestMachine.binaries(bench.path(), "3.6.16");
+        TestMachine.binaries(bench.path(), "3.6.18");
         assertThat(bench.releases().find(WANTED)).isPresent();
 
         var ran = bench.directory("ran");
@@ -159,7 +159,7 @@ class FindReleaseTest {
 
     @Test
     void importPinsChangedDirectory() throws Exception {
-        var own = TestMachine.binaries(bench.directory("own"), "3.6.16");
+        var own = TestMachine.binaries(bench.directory("own"), "3.6.18");
         bench.with("QUORATE_ETCD_BIN", own);
         bench.releases().find(WANTED);
         TestMachine.tamper(own.resolve("etcdctl"));
@@ -173,7 +173,7 @@ class FindReleaseTest {
 
     @Test
     void reportsMissingBinary() throws Exception {
-        TestMachine.binaries(bench.path(), "3.6.16");
+        TestMachine.binaries(bench.path(), "3.6.18");
         var found = bench.releases().find(WANTED).orElseThrow();
         Files.delete(found.etcdctl());
 
@@ -187,13 +187,13 @@ class FindReleaseTest {
             strings = {
                 "{",
                 "{\"format\": 1}",
-                "{\"format\": 1, \"pins\": [{\"etcd\": \"ETCD\", \"version\": \"3.6.16\","
+                "{\"format\": 1, \"pins\": [{\"etcd\": \"ETCD\", \"version\": \"3.6.18\","
                         + " \"sha256\": {}, \"pinnedAt\": \"\"}]}",
-                "{\"format\": 1, \"pins\": [{\"etcd\": \"ETCD\", \"version\": \"3.6.16\","
+                "{\"format\": 1, \"pins\": [{\"etcd\": \"ETCD\", \"version\": \"3.6.18\","
                         + " \"sha256\": {\"etcd\": \"12\"}, \"pinnedAt\": \"\"}]}"
             })
     void doesNotPinAgainWhenPinFileIsCorrupt(String content) throws Exception {
-        TestMachine.binaries(bench.path(), "3.6.16");
+        TestMachine.binaries(bench.path(), "3.6.18");
         Files.createDirectories(bench.cache());
         Files.writeString(
                 bench.cache().resolve("pins.json"),
@@ -211,7 +211,7 @@ class FindReleaseTest {
 
         assertThat(bench.releases().findMinor(WANTED))
                 .hasValueSatisfying(b -> assertThat(b.version()).hasToString("3.6.14"));
-        assertThat(bench.releases().findMinor(EtcdVersion.parse("3.5.35"))).isEmpty();
+        assertThat(bench.releases().findMinor(EtcdVersion.parse("3.5.37"))).isEmpty();
     }
 
     @Test

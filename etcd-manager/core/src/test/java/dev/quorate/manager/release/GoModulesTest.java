@@ -14,7 +14,7 @@ import java.nio.file.Path;
 
 /// Uses a script in place of the Go toolchain.
 class GoModulesTest {
-    private static final EtcdVersion WANTED = EtcdVersion.parse("3.6.16");
+    private static final EtcdVersion WANTED = EtcdVersion.parse("3.6.18");
 
     @TempDir Path directory;
     TestMachine bench;
@@ -27,7 +27,7 @@ class GoModulesTest {
     @Test
     void buildsAllBinariesInOwnModuleWithChecksumDatabase() throws Exception {
         bench.with("GOSUMDB", "off").with("GOFLAGS", "-mod=vendor").with("GOPRIVATE", "*");
-        var built = TestMachine.binaries(bench.directory("built"), "3.6.16");
+        var built = TestMachine.binaries(bench.directory("built"), "3.6.18");
         bench.program(
                 "go",
                 """
@@ -44,14 +44,14 @@ class GoModulesTest {
         var installed = bench.releases().install(WANTED, ReleaseProgress.SILENT);
 
         assertThat(installed.origin()).isEqualTo(ReleaseOrigin.GO_MODULES);
-        assertThat(installed.detail()).isEqualTo("go.etcd.io/etcd v3.6.16, go9.9");
+        assertThat(installed.detail()).isEqualTo("go.etcd.io/etcd v3.6.18, go9.9");
         assertThat(Files.readAllLines(bench.directory("log")))
                 .contains(
                         "mod CGO=0 FLAGS=-buildvcs=false SUMDB=sum.golang.org NOSUM=none.invalid",
                         "-gcflags=all=-dwarf=false",
-                        "go.etcd.io/etcd/server/v3 v3.6.16",
-                        "go.etcd.io/etcd/etcdctl/v3 v3.6.16",
-                        "go.etcd.io/etcd/etcdutl/v3 v3.6.16",
+                        "go.etcd.io/etcd/server/v3 v3.6.18",
+                        "go.etcd.io/etcd/etcdctl/v3 v3.6.18",
+                        "go.etcd.io/etcd/etcdutl/v3 v3.6.18",
                         "go.etcd.io/etcd/server/v3",
                         "go.etcd.io/etcd/etcdctl/v3",
                         "go.etcd.io/etcd/etcdutl/v3");
@@ -60,12 +60,12 @@ class GoModulesTest {
     @Test
     void reportsVersionMissingFromModuleProxy() throws Exception {
         bench.program(
-                "go", "echo 'go: server/v3@v3.6.16: unknown revision server/v3.6.16'; exit 1\n");
+                "go", "echo 'go: server/v3@v3.6.18: unknown revision server/v3.6.18'; exit 1\n");
 
         assertThat(failure(WANTED))
                 .contains(
                         "Go modules: the module proxy does not have"
-                            + " go.etcd.io/etcd/server/v3@v3.6.16; it lacks many older patches");
+                            + " go.etcd.io/etcd/server/v3@v3.6.18; it lacks many older patches");
     }
 
     @Test
@@ -73,7 +73,7 @@ class GoModulesTest {
         bench.without("HOME");
         bench.program("go", "[ -d \"$HOME\" ] && echo \"home $HOME, module $PWD\" && exit 1\n");
 
-        var work = bench.cached("3.6.16").resolveSibling(".partial-linux-amd64/scratch");
+        var work = bench.cached("3.6.18").resolveSibling(".partial-linux-amd64/scratch");
         assertThat(failure(WANTED))
                 .contains("home %s/home, module %s/module".formatted(work, work));
     }

@@ -19,7 +19,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 class ImportReleaseTest {
-    private static final EtcdVersion WANTED = EtcdVersion.parse("3.6.16");
+    private static final EtcdVersion WANTED = EtcdVersion.parse("3.6.18");
 
     @TempDir Path directory;
     TestMachine bench;
@@ -31,7 +31,7 @@ class ImportReleaseTest {
 
     @Test
     void importsArchiveWithMatchingDigest() throws Exception {
-        var archive = Files.write(bench.directory("any-name"), TestMachine.archive("3.6.16"));
+        var archive = Files.write(bench.directory("any-name"), TestMachine.archive("3.6.18"));
 
         var digest = Sha256.of(archive).hex().toUpperCase(Locale.ROOT);
         var imported = imported(archive, digest);
@@ -44,16 +44,16 @@ class ImportReleaseTest {
 
     @Test
     void importsDirectoryWithMatchingEtcdDigest() throws Exception {
-        var unpacked = TestMachine.binaries(bench.directory("unpacked"), "3.6.16");
+        var unpacked = TestMachine.binaries(bench.directory("unpacked"), "3.6.18");
 
         imported(unpacked, Sha256.of(unpacked.resolve("etcd")).hex()).verify();
 
-        assertThat(bench.cached("3.6.16").resolve("etcdutl")).isExecutable();
+        assertThat(bench.cached("3.6.18").resolve("etcdutl")).isExecutable();
     }
 
     @Test
     void runsNothingOnDigestMismatch() throws Exception {
-        var unpacked = TestMachine.binaries(bench.directory("unpacked"), "3.6.16");
+        var unpacked = TestMachine.binaries(bench.directory("unpacked"), "3.6.18");
         var ran = bench.directory("ran");
         TestMachine.executable(unpacked.resolve("etcd"), "echo > " + ran + "\n");
 
@@ -77,7 +77,7 @@ class ImportReleaseTest {
 
     @Test
     void rejectsMalformedDigest() throws Exception {
-        var archive = Files.write(bench.directory("archive"), TestMachine.archive("3.6.16"));
+        var archive = Files.write(bench.directory("archive"), TestMachine.archive("3.6.18"));
 
         assertThat(refused(archive, "abc").failure()).isEqualTo(Failure.BAD_INPUT);
         assertThat(bench.cache()).doesNotExist();
@@ -85,12 +85,12 @@ class ImportReleaseTest {
 
     @Test
     void rejectsWrongVersionAndInvalidFilesWithReason() throws Exception {
-        var older = Files.write(bench.directory("older"), TestMachine.archive("3.5.35"));
+        var older = Files.write(bench.directory("older"), TestMachine.archive("3.5.37"));
         var text = Files.writeString(bench.directory("text"), "a page that says 404");
         var empty = Files.createDirectory(bench.directory("empty"));
 
         assertThat(refused(older, null))
-                .hasMessageContaining("import: etcd is version 3.5.35, not 3.6.16");
+                .hasMessageContaining("import: etcd is version 3.5.37, not 3.6.18");
         assertThat(refused(text, null)).hasMessageContaining("not a valid .tar.gz archive");
         assertThat(refused(empty, null)).hasMessageContaining("has no executable etcd");
         assertThat(refused(empty, null).failure()).isEqualTo(Failure.BAD_INPUT);
@@ -99,7 +99,7 @@ class ImportReleaseTest {
 
     @Test
     void keepsInstalledReleaseWhenImportFails() throws Exception {
-        var before = imported(TestMachine.binaries(bench.directory("good"), "3.6.16"), null);
+        var before = imported(TestMachine.binaries(bench.directory("good"), "3.6.18"), null);
 
         refused(Files.writeString(bench.directory("bad"), "no archive"), null);
 
@@ -109,8 +109,8 @@ class ImportReleaseTest {
 
     @Test
     void replacesInstalledRelease() throws Exception {
-        var first = imported(TestMachine.binaries(bench.directory("first"), "3.6.16"), null);
-        var other = TestMachine.binaries(bench.directory("other"), "3.6.16");
+        var first = imported(TestMachine.binaries(bench.directory("first"), "3.6.18"), null);
+        var other = TestMachine.binaries(bench.directory("other"), "3.6.18");
         TestMachine.tamper(other.resolve("etcd"));
 
         var second = imported(other, null);

@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 public class InstallReleaseTest {
-    private static final EtcdVersion WANTED = EtcdVersion.parse("3.6.16");
+    private static final EtcdVersion WANTED = EtcdVersion.parse("3.6.18");
 
     @TempDir Path directory;
     TestMachine bench;
@@ -38,19 +38,19 @@ public class InstallReleaseTest {
 
     @Test
     void installsOfficialArchiveAndRecordsSource() throws Exception {
-        var archive = TestMachine.archive("3.6.16");
-        bench.mirror("3.6.16", archive, TestMachine.digest(archive));
+        var archive = TestMachine.archive("3.6.18");
+        bench.mirror("3.6.18", archive, TestMachine.digest(archive));
 
         var installed = bench.releases().install(WANTED, ReleaseProgress.SILENT);
 
-        assertThat(installed.directory()).isEqualTo(bench.cached("3.6.16"));
+        assertThat(installed.directory()).isEqualTo(bench.cached("3.6.18"));
         assertThat(installed.origin()).isEqualTo(ReleaseOrigin.OFFICIAL);
         installed.verify();
         assertThat(names(installed.directory()))
                 .containsExactly("etcd", "etcdctl", "etcdutl", "release.json");
         assertThat(installed.directory().resolve("release.json"))
                 .content()
-                .contains("\"version\" : \"3.6.16\"", "\"os\" : \"linux\"", "\"arch\" : \"amd64\"")
+                .contains("\"version\" : \"3.6.18\"", "\"os\" : \"linux\"", "\"arch\" : \"amd64\"")
                 .contains("\"source\" : \"official\"", TestMachine.digest(archive))
                 .contains("\"installedAt\" : \"2026-03-01T12:00:00Z\"")
                 .contains("\"etcd\" : \"" + Sha256.of(installed.etcd()) + "\"");
@@ -60,7 +60,7 @@ public class InstallReleaseTest {
 
     @Test
     void rejectsChecksumMismatchWithoutTryingOtherSources() throws Exception {
-        bench.mirror("3.6.16", TestMachine.archive("3.6.16"), "1".repeat(64));
+        bench.mirror("3.6.18", TestMachine.archive("3.6.18"), "1".repeat(64));
         bench.program("go", "echo > " + bench.directory("asked") + "\n");
 
         var refusal = refusal(() -> bench.releases().install(WANTED, ReleaseProgress.SILENT));
@@ -68,16 +68,16 @@ public class InstallReleaseTest {
         assertThat(refusal.failure()).isEqualTo(Failure.MISMATCH);
         assertThat(refusal)
                 .hasMessageContaining("1".repeat(64))
-                .hasMessageContaining(TestMachine.digest(TestMachine.archive("3.6.16")));
+                .hasMessageContaining(TestMachine.digest(TestMachine.archive("3.6.18")));
         assertThat(bench.directory("asked")).doesNotExist();
-        assertThat(names(bench.cached("3.6.16").resolveSibling("")))
+        assertThat(names(bench.cached("3.6.18").resolveSibling("")))
                 .containsExactly(".linux-amd64.lock");
     }
 
     @Test
     void mirrorCannotReplaceAKnownRelease() throws Exception {
-        var archive = TestMachine.archive("3.6.16");
-        bench.mirror("3.6.16", archive, TestMachine.digest(archive));
+        var archive = TestMachine.archive("3.6.18");
+        bench.mirror("3.6.18", archive, TestMachine.digest(archive));
         bench.without("QUORATE_ETCD_SHA256SUMS");
 
         var refusal = refusal(() -> bench.releases().install(WANTED, ReleaseProgress.SILENT));
@@ -117,12 +117,12 @@ public class InstallReleaseTest {
     @Test
     void rejectsArchiveOfOtherVersion() throws Exception {
         var archive = TestMachine.archive("3.6.15");
-        bench.mirror("3.6.16", archive, TestMachine.digest(archive));
+        bench.mirror("3.6.18", archive, TestMachine.digest(archive));
 
         var refusal = refusal(() -> bench.releases().install(WANTED, ReleaseProgress.SILENT));
 
         assertThat(refusal)
-                .hasMessageContaining("official release: etcd is version 3.6.15, not 3.6.16");
+                .hasMessageContaining("official release: etcd is version 3.6.15, not 3.6.18");
         assertThat(bench.releases().find(WANTED)).isEmpty();
     }
 
@@ -159,21 +159,21 @@ public class InstallReleaseTest {
         assertThat(refusal.failure()).isEqualTo(Failure.NOT_FOUND);
         assertThat(refusal.problem().lines())
                 .containsExactly(
-                        "cannot find or install etcd 3.6.16 for linux-amd64:",
-                        "  QUORATE_ETCD_BIN: no etcd 3.6.16 in " + bench.directory("empty"),
-                        "  cache: no etcd 3.6.16 in " + bench.cache().resolve("etcd"),
-                        "  PATH: %s is version 3.6.15, not 3.6.16"
+                        "cannot find or install etcd 3.6.18 for linux-amd64:",
+                        "  QUORATE_ETCD_BIN: no etcd 3.6.18 in " + bench.directory("empty"),
+                        "  cache: no etcd 3.6.18 in " + bench.cache().resolve("etcd"),
+                        "  PATH: %s is version 3.6.15, not 3.6.18"
                                 .formatted(bench.path().resolve("etcd")),
-                        "  PATH: no etcd 3.6.16",
+                        "  PATH: no etcd 3.6.18",
                         "  official release: %s does not exist"
                                 .formatted(
                                         bench.directory(
-                                                "no-mirror/v3.6.16/etcd-v3.6.16-linux-amd64.tar.gz")),
+                                                "no-mirror/v3.6.18/etcd-v3.6.18-linux-amd64.tar.gz")),
                         "  Go modules: go not found in PATH",
-                        "  Debian packages: tried only by `quorate etcd install 3.6.16`");
+                        "  Debian packages: tried only by `quorate etcd install 3.6.18`");
         assertThat(refusal.remedy().text())
-                .contains("etcd-v3.6.16-linux-amd64.tar.gz")
-                .contains("quorate etcd install 3.6.16 --from FILE");
+                .contains("etcd-v3.6.18-linux-amd64.tar.gz")
+                .contains("quorate etcd install 3.6.18 --from FILE");
     }
 
     @Test
@@ -184,14 +184,14 @@ public class InstallReleaseTest {
                                 .install(EtcdVersion.parse("3.5.2"), ReleaseProgress.SILENT));
 
         assertThat(refusal.failure()).isEqualTo(Failure.REFUSED);
-        assertThat(refusal.remedy().text()).contains("quorate etcd install 3.5.35");
+        assertThat(refusal.remedy().text()).contains("quorate etcd install 3.5.37");
         assertThat(bench.cache()).doesNotExist();
     }
 
     @Test
     void doesNotDownloadUnmodifiedInstalledRelease() throws Exception {
-        var archive = TestMachine.archive("3.6.16");
-        var mirror = bench.mirror("3.6.16", archive, TestMachine.digest(archive));
+        var archive = TestMachine.archive("3.6.18");
+        var mirror = bench.mirror("3.6.18", archive, TestMachine.digest(archive));
         var first = bench.releases().install(WANTED, ReleaseProgress.SILENT);
         DurableFiles.deleteTree(mirror);
 
@@ -200,13 +200,13 @@ public class InstallReleaseTest {
 
     @Test
     void installsNothingWhenConfiguredDirectoryHasVersion() throws Exception {
-        var own = TestMachine.binaries(bench.directory("own"), "3.6.16");
+        var own = TestMachine.binaries(bench.directory("own"), "3.6.18");
         bench.with("QUORATE_ETCD_BIN", own);
 
         var there = bench.releases().install(WANTED, ReleaseProgress.SILENT);
 
         assertThat(there.directory()).isEqualTo(own);
-        assertThat(bench.cached("3.6.16")).doesNotExist();
+        assertThat(bench.cached("3.6.18")).doesNotExist();
 
         TestMachine.tamper(own.resolve("etcd"));
         var refusal = refusal(() -> bench.releases().install(WANTED, ReleaseProgress.SILENT));
@@ -217,23 +217,23 @@ public class InstallReleaseTest {
     @ParameterizedTest
     @ValueSource(strings = {"etcd", "etcdutl", "release.json"})
     void reinstallsModifiedRelease(String file) throws Exception {
-        var archive = TestMachine.archive("3.6.16");
-        bench.mirror("3.6.16", archive, TestMachine.digest(archive));
+        var archive = TestMachine.archive("3.6.18");
+        bench.mirror("3.6.18", archive, TestMachine.digest(archive));
         bench.releases().install(WANTED, ReleaseProgress.SILENT);
-        Files.writeString(bench.cached("3.6.16").resolve(file), "#!/bin/sh\necho changed\n");
+        Files.writeString(bench.cached("3.6.18").resolve(file), "#!/bin/sh\necho changed\n");
 
         bench.releases().install(WANTED, ReleaseProgress.SILENT).verify();
 
-        assertThat(names(bench.cached("3.6.16").resolveSibling("")))
+        assertThat(names(bench.cached("3.6.18").resolveSibling("")))
                 .containsExactly(".linux-amd64.lock", "linux-amd64");
     }
 
     @Test
     void ignoresReleaseForOtherPlatform() throws Exception {
-        var archive = TestMachine.archive("3.6.16");
-        bench.mirror("3.6.16", archive, TestMachine.digest(archive));
+        var archive = TestMachine.archive("3.6.18");
+        bench.mirror("3.6.18", archive, TestMachine.digest(archive));
         bench.releases().install(WANTED, ReleaseProgress.SILENT);
-        var record = bench.cached("3.6.16").resolve("release.json");
+        var record = bench.cached("3.6.18").resolve("release.json");
         Files.writeString(record, Files.readString(record).replace("amd64", "arm64"));
 
         assertThat(bench.releases().find(WANTED)).isEmpty();
@@ -241,9 +241,9 @@ public class InstallReleaseTest {
 
     @Test
     void deletesOnlyLeftoversOfInterruptedInstallation() throws Exception {
-        var archive = TestMachine.archive("3.6.16");
-        bench.mirror("3.6.16", archive, TestMachine.digest(archive));
-        var versions = Files.createDirectories(bench.cached("3.6.16").resolveSibling(""));
+        var archive = TestMachine.archive("3.6.18");
+        bench.mirror("3.6.18", archive, TestMachine.digest(archive));
+        var versions = Files.createDirectories(bench.cached("3.6.18").resolveSibling(""));
         Files.createDirectories(versions.resolve(".partial-linux-amd64/release"));
         Files.writeString(versions.resolve(".partial-linux-amd64/release/etcd"), "half");
         Files.createDirectory(versions.resolve("linux-arm64"));
@@ -256,8 +256,8 @@ public class InstallReleaseTest {
 
     @Test
     void reportsPhasesAndBytes() throws Exception {
-        var archive = TestMachine.archive("3.6.16");
-        bench.mirror("3.6.16", archive, TestMachine.digest(archive));
+        var archive = TestMachine.archive("3.6.18");
+        bench.mirror("3.6.18", archive, TestMachine.digest(archive));
         var reports = new ArrayList<String>();
 
         bench.releases()
@@ -277,7 +277,7 @@ public class InstallReleaseTest {
 
         assertThat(reports)
                 .contains(
-                        "Downloading etcd-v3.6.16-linux-amd64.tar.gz",
+                        "Downloading etcd-v3.6.18-linux-amd64.tar.gz",
                         archive.length + "/" + archive.length);
     }
 

@@ -21,7 +21,7 @@ import java.nio.file.Path;
 
 /// Installs arm64 releases on an amd64 machine.
 class OtherPlatformTest {
-    private static final EtcdVersion WANTED = EtcdVersion.parse("3.6.16");
+    private static final EtcdVersion WANTED = EtcdVersion.parse("3.6.18");
     private static final char X86_64 = 62;
     private static final char AARCH64 = 183;
 
@@ -35,14 +35,14 @@ class OtherPlatformTest {
 
     @Test
     void downloadsOnceAndIgnoresBinariesOfThisMachine() throws Exception {
-        bench.with("QUORATE_ETCD_BIN", TestMachine.binaries(bench.directory("own"), "3.6.16"));
-        var name = "etcd-v3.6.16-linux-arm64";
+        bench.with("QUORATE_ETCD_BIN", TestMachine.binaries(bench.directory("own"), "3.6.18"));
+        var name = "etcd-v3.6.18-linux-arm64";
         var tar = new TarWriter().directory(name + "/");
         for (var binary : EtcdBinary.values()) {
-            tar.file(name + "/" + binary.fileName(), elf(AARCH64, "3.6.16"));
+            tar.file(name + "/" + binary.fileName(), elf(AARCH64, "3.6.18"));
         }
         var archive = tar.gzipped();
-        var folder = Files.createDirectories(bench.directory("mirror/v3.6.16"));
+        var folder = Files.createDirectories(bench.directory("mirror/v3.6.18"));
         Files.write(folder.resolve(name + ".tar.gz"), archive);
         Files.writeString(
                 folder.resolve("SHA256SUMS"),
@@ -65,7 +65,7 @@ class OtherPlatformTest {
 
         assertThat(downloaded.origin()).isEqualTo(ReleaseOrigin.OFFICIAL);
         assertThat(downloaded.directory())
-                .isEqualTo(bench.cached("3.6.16").resolveSibling("linux-arm64"));
+                .isEqualTo(bench.cached("3.6.18").resolveSibling("linux-arm64"));
         downloaded.verify();
         assertThat(obtain()).isEqualTo(downloaded);
         assertThat(
@@ -77,7 +77,7 @@ class OtherPlatformTest {
 
     @Test
     void crossCompilesWithGo() throws Exception {
-        executables("arm64", AARCH64, "3.6.16");
+        executables("arm64", AARCH64, "3.6.18");
         bench.program(
                 "go",
                 "[ \"$1\" != build ] || /bin/cp \"%s/$GOARCH/${6##*/}\" \"$6\"\n"
@@ -89,7 +89,7 @@ class OtherPlatformTest {
     @Test
     void importsOnlyTheRightArchitectureAndVersion() throws Exception {
         var releases = bench.releases().forPlatform(Platform.LINUX_ARM64);
-        var amd64 = executables("amd64", X86_64, "3.6.16");
+        var amd64 = executables("amd64", X86_64, "3.6.18");
         var older = executables("older", AARCH64, "3.6.14");
 
         assertThat(
@@ -103,11 +103,11 @@ class OtherPlatformTest {
                                         releases.importFrom(
                                                 WANTED, older, null, ReleaseProgress.SILENT))
                                 .problem())
-                .endsWith("etcd is not version 3.6.16");
+                .endsWith("etcd is not version 3.6.18");
         var imported =
                 releases.importFrom(
                         WANTED,
-                        executables("right", AARCH64, "3.6.16"),
+                        executables("right", AARCH64, "3.6.18"),
                         null,
                         ReleaseProgress.SILENT);
 
@@ -122,8 +122,8 @@ class OtherPlatformTest {
         assertThat(refusal.code()).isEqualTo(ErrorCode.ETCD_NOT_FOUND);
         assertThat(refusal.remedy().text())
                 .contains(
-                        "etcd-v3.6.16-linux-arm64.tar.gz",
-                        "quorate etcd install 3.6.16 --platform linux-arm64 --from FILE");
+                        "etcd-v3.6.18-linux-arm64.tar.gz",
+                        "quorate etcd install 3.6.18 --platform linux-arm64 --from FILE");
     }
 
     private EtcdBinaries obtain() throws IOException, InterruptedException {

@@ -174,7 +174,7 @@ final class EtcdStartup {
     }
 
     /// Finds the first peer that answers, in URL order (`getRemotePeerURLs` and
-    /// `getClusterFromRemotePeers`, `server/etcdserver/cluster_util.go`, 3.4.23 to 3.7.3).
+    /// `getClusterFromRemotePeers`, `server/etcdserver/cluster_util.go`, 3.4.23 to 3.7.5).
     private Optional<Member> reachable() {
         return world.raft().members().stream()
                 .filter(member -> member.machine() != machine)

@@ -113,7 +113,7 @@ class PersistentFailureTest {
         try (var run = new Simulation(hour, BugHooks.NONE, false)) {
             var cabinet = run.world().stateDirectory();
             var person = new SimulatedProcess(run.world(), "ann");
-            var older = EtcdVersion.parse("3.5.35");
+            var older = EtcdVersion.parse("3.5.37");
             run.world()
                     .timeline()
                     .after(
@@ -129,7 +129,7 @@ class PersistentFailureTest {
                             entry -> entry.step().filter(StartMember.class::isInstance).isPresent())
                     .hasSize(6)
                     .allSatisfy(entry ->
-                            assertThat(entry.evidence()).containsEntry("version", "3.6.16"));
+                            assertThat(entry.evidence()).containsEntry("version", "3.6.18"));
             assertThat(cabinet.events())
                     .filteredOn(entry -> entry.code().equals("DRIFT"))
                     .isNotEmpty();

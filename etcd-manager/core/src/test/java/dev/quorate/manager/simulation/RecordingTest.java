@@ -17,7 +17,7 @@ import java.util.Optional;
 /// Compares the model with results recorded from real etcd.
 @Tag("simulation")
 class RecordingTest {
-    static final List<String> VERSIONS = List.of("3.4.23", "3.5.35", "3.6.16", "3.7.3");
+    static final List<String> VERSIONS = List.of("3.4.23", "3.5.37", "3.6.18", "3.7.5");
 
     private static final int SEQUENCES_MIN = 75;
 
@@ -66,7 +66,7 @@ class RecordingTest {
     void roundTripsTextFormat() {
         var drawn = new ArrayList<Recording>();
         for (var seed = 1; seed <= 20; seed++) {
-            Recording.generate("3.6.16", seed).ifPresent(drawn::add);
+            Recording.generate("3.6.18", seed).ifPresent(drawn::add);
         }
         var text = new StringBuilder("# a comment\n");
         drawn.forEach(recording -> text.append(recording.text()));

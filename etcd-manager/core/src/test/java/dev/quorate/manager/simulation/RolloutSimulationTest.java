@@ -31,10 +31,10 @@ class RolloutSimulationTest {
     private static final String FLAG = "--snapshot-count=5000";
 
     enum Change {
-        UPGRADE("3.6.16", "3.7.3"),
-        UPGRADE_WITHOUT_STORAGE_VERSION("3.4.23", "3.5.35"),
-        DOWNGRADE("3.7.3", "3.6.16"),
-        FLAGS("3.6.16", "3.6.16");
+        UPGRADE("3.6.18", "3.7.5"),
+        UPGRADE_WITHOUT_STORAGE_VERSION("3.4.23", "3.5.37"),
+        DOWNGRADE("3.7.5", "3.6.18"),
+        FLAGS("3.6.18", "3.6.18");
 
         private final String from;
         private final String to;

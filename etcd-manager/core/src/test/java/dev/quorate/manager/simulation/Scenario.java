@@ -56,7 +56,7 @@ record Scenario(
                 new ReplacementSettings(true, Duration.ofSeconds(1), Duration.ofMinutes(5), 4);
         return new Scenario(
                 1,
-                spec("3.6.16", 3, spares, replacement),
+                spec("3.6.18", 3, spares, replacement),
                 bootstrapped,
                 1,
                 20_000,

@@ -14,7 +14,7 @@ import java.util.SplittableRandom;
 /// Generates scenarios. A seed selects the cluster layout, a few kinds of fault, and their timing.
 final class ScenarioGenerator {
     private static final List<String> VERSIONS =
-            List.of("3.4.23", "3.5.21", "3.5.35", "3.6.10", "3.6.16", "3.7.3");
+            List.of("3.4.23", "3.5.21", "3.5.37", "3.6.10", "3.6.18", "3.7.5");
 
     /// Transient faults, which must never cause a member to be replaced.
     static final Set<Kind> BENIGN =

@@ -3,7 +3,7 @@ kind: EtcdCluster
 metadata:
   name: prod
 spec:
-  version: 3.6.16
+  version: 3.6.18
   members: 3
   hosts:
     - name: h1

@@ -146,7 +146,7 @@ final class OfficialArchive implements BinarySource {
                 MIRROR + " is not an https, http or file URL without a user or password",
                 "Nothing was installed or changed.",
                 Remedy.check(
-                        "set it to the directory that contains the release directories (v3.6.16/), such as %s or file:///srv/etcd"
+                        "set it to the directory that contains the release directories (v3.6.18/), such as %s or file:///srv/etcd"
                                 .formatted(OFFICIAL)));
     }
 }

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 public record EtcdVersion(int major, int minor, int patch) implements Comparable<EtcdVersion> {
     /// The default for new clusters. 3.6 can bump the revision on restore, can add a learner while
     /// a voter is down, and can be upgraded to 3.7, which is too new to be the default.
-    public static final EtcdVersion DEFAULT = new EtcdVersion(3, 6, 16);
+    public static final EtcdVersion DEFAULT = new EtcdVersion(3, 6, 18);
 
     /// A member compares itself with its peers at startup.
     public static final CorruptionCheck INITIAL_CHECK =
@@ -37,10 +37,10 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
     /// The known minor versions, oldest first.
     private static final List<Line> LINES =
             List.of(
-                    new Line(4, 45, 45, 0, LocalDate.of(2026, 6, 1)),
-                    new Line(5, 35, 37, 32, null),
-                    new Line(6, 16, 18, 11, null),
-                    new Line(7, 3, 5, 0, null));
+                    new Line(4, 45, 0, LocalDate.of(2026, 6, 1)),
+                    new Line(5, 37, 32, null),
+                    new Line(6, 18, 11, null),
+                    new Line(7, 5, 0, null));
 
     private static final Comparator<EtcdVersion> ORDER =
             Comparator.comparingInt(EtcdVersion::major)
@@ -63,18 +63,13 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
 
     /// A known minor version.
     ///
-    /// @param pinnedPatch the patch release that Quorate chooses for itself; it is raised together
-    ///   with the pinned digests and the tests
-    /// @param newestPatch the newest patch release that exists
+    /// @param pinnedPatch the newest patch release, which Quorate installs and recommends; it is
+    ///   raised together with the pinned digests and the tests
     /// @param upgradeFloor the oldest patch release from which etcd's upgrade guide allows the next
     ///   minor version
     /// @param endOfSupport the day of the last release, once the etcd project has announced it
     private record Line(
-            int minor,
-            int pinnedPatch,
-            int newestPatch,
-            int upgradeFloor,
-            @Nullable LocalDate endOfSupport) {}
+            int minor, int pinnedPatch, int upgradeFloor, @Nullable LocalDate endOfSupport) {}
 
     public EtcdVersion {
         if (major < 0 || minor < 0 || patch < 0) {
@@ -198,7 +193,7 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
 
     /// Returns the newest known release of this minor version, to recommend to a cluster's owner.
     public EtcdVersion newestKnownPatch() {
-        return withPatch(Math.max(patch, knownLine().map(Line::newestPatch).orElse(0)));
+        return withPatch(Math.max(patch, pinnedPatch().patch));
     }
 
     /// Returns the reason not to run this version, if it has bugs that lose or corrupt data.
@@ -220,7 +215,7 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
                 });
     }
 
-    /// Returns the known defects that matter for a cluster that Quorate only backs up.
+    /// Returns the known defects that lose data or bypass authorization.
     public List<String> defects() {
         var defects = new ArrayList<String>();
         dataLossBug().ifPresent(defects::add);
@@ -240,6 +235,40 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
                         "3.4.38",
                         "3.5.23",
                         "3.6.5")
+                .ifPresent(defects::add);
+        // etcd-io/etcd#22472, #22401 and #22378
+        defect(
+                        "a power loss can lose the snapshot that a member has just received",
+                        "3.5.37",
+                        "3.6.15",
+                        "3.7.2")
+                .ifPresent(defects::add);
+        // etcd-io/etcd#22646
+        defect(
+                        "--force-new-cluster after a crash can leave the data directory unusable",
+                        "3.5.36",
+                        "3.6.17",
+                        "3.7.4")
+                .ifPresent(defects::add);
+        // etcd-io/etcd#22998
+        defect(
+                        "a power loss after a defragmentation can lose a member's later writes",
+                        "3.5.37",
+                        "3.6.18",
+                        "3.7.5")
+                .ifPresent(defects::add);
+        // etcd-io/etcd#22386
+        defect("a NOSPACE or CORRUPT alarm turns off authorization checks", "3.5.36")
+                .ifPresent(defects::add);
+        // The last of several such defects is etcd-io/etcd#23026, #22867 and #23024. The earlier
+        // ones (CVE-2026-33343, CVE-2026-33413, GHSA-xg4h-6gfc-h4m8) need the same upgrade. The
+        // last one that 3.4 has fixed is #21683.
+        defect(
+                        "a user can reach keys that its roles do not allow",
+                        "3.4.44",
+                        "3.5.37",
+                        "3.6.18",
+                        "3.7.5")
                 .ifPresent(defects::add);
         return List.copyOf(defects);
     }

@@ -83,7 +83,7 @@ public final class FakeMember implements AutoCloseable {
 
     LaunchSpec launchSpec(MemberRecord memberRecord, String script) throws IOException {
         return new LaunchSpec(
-                EtcdVersion.parse("3.6.16"),
+                EtcdVersion.parse("3.6.18"),
                 binary,
                 sha256(binary),
                 List.of("-c", script, "etcd"),

@@ -116,7 +116,7 @@ class BootstrapInvariantsTest {
 
     private static int walk(List<Place> places, Intent intent, Stage permitted) {
         var healthy = Collections.nCopies(places.size(), Condition.HEALTHY);
-        var spec = new Shape(healthy, 0, EtcdVersion.parse("3.6.16")).spec(places.size());
+        var spec = new Shape(healthy, 0, EtcdVersion.parse("3.6.18")).spec(places.size());
         var open = new OpenOperation("op-1", intent, Shape.NOW, Shape.NOW, Map.of());
         var history = new ClusterHistory(Optional.of(open), List.of(), Map.of(), 0, EARLIER);
         var hosts = new ArrayList<HostView>();

@@ -47,7 +47,7 @@ import java.util.function.Supplier;
 /// backups: see `BackupsTest` and `RetentionPolicyTest`.
 @Tag("alone")
 class PlannerInvariantsTest {
-    private static final List<String> VERSIONS = List.of("3.4.23", "3.6.16");
+    private static final List<String> VERSIONS = List.of("3.4.23", "3.6.18");
     private static final int ROUNDS_MAX = 120;
 
     @Test
@@ -89,7 +89,7 @@ class PlannerInvariantsTest {
     @Test
     void unexpectedLearnerIsPromotedOnlyOnRequest() {
         for (var members : allShapes()) {
-            var shape = new Shape(members, 2, EtcdVersion.parse("3.6.16"));
+            var shape = new Shape(members, 2, EtcdVersion.parse("3.6.18"));
             var learner = learner(shape);
             if (learner.isEmpty() || members.size() > 5) {
                 continue;
@@ -144,7 +144,7 @@ class PlannerInvariantsTest {
                     || members.stream().filter(Condition::learner).count() > 1) {
                 continue;
             }
-            var shape = new Shape(members, 7, EtcdVersion.parse("3.6.16"));
+            var shape = new Shape(members, 7, EtcdVersion.parse("3.6.18"));
             if (!shape.quorum()) {
                 continue;
             }

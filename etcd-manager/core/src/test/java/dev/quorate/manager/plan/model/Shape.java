@@ -71,7 +71,7 @@ public record Shape(List<Condition> members, int spares, EtcdVersion version) {
     }
 
     public static Shape of(Condition... members) {
-        return new Shape(List.of(members), 0, EtcdVersion.parse("3.6.16"));
+        return new Shape(List.of(members), 0, EtcdVersion.parse("3.6.18"));
     }
 
     public Shape with(int spareHosts) {

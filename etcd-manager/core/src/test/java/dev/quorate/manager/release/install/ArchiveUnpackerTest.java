@@ -34,13 +34,13 @@ class ArchiveUnpackerTest {
 
     @Test
     void extractsOnlyBinaries() throws IOException {
-        unpack(TestMachine.archive("3.6.16"));
+        unpack(TestMachine.archive("3.6.18"));
 
         assertThat(unpacked()).containsExactly("etcd", "etcdctl", "etcdutl");
         assertThat(target.resolve("etcd"))
                 .isExecutable()
                 .content()
-                .contains("etcd Version: 3.6.16");
+                .contains("etcd Version: 3.6.18");
         assertThat(directory.resolve("README.md")).doesNotExist();
     }
 
@@ -119,7 +119,7 @@ class ArchiveUnpackerTest {
 
     @Test
     void rejectsArchiveTruncatedAtAnyLength() throws IOException {
-        var whole = TestMachine.archive("3.6.16");
+        var whole = TestMachine.archive("3.6.18");
 
         for (int length = 0; length < whole.length; length++) {
             var part = Arrays.copyOf(whole, length);

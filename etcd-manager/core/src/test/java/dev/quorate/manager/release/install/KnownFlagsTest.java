@@ -53,7 +53,7 @@ class KnownFlagsTest {
     @BeforeEach
     void makeBench() throws IOException {
         bench = new TestMachine(directory);
-        TestMachine.binaries(bench.path(), "3.6.16");
+        TestMachine.binaries(bench.path(), "3.6.18");
         help(HELP);
     }
 
@@ -98,7 +98,7 @@ class KnownFlagsTest {
     }
 
     private EtcdBinaries found() throws IOException, InterruptedException {
-        return bench.releases().find(EtcdVersion.parse("3.6.16")).orElseThrow();
+        return bench.releases().find(EtcdVersion.parse("3.6.18")).orElseThrow();
     }
 
     private void help(String text) throws IOException {
@@ -106,7 +106,7 @@ class KnownFlagsTest {
         TestMachine.executable(
                 bench.path().resolve("etcd"),
                 """
-                [ "$1" = --version ] && echo 'etcd Version: 3.6.16'
+                [ "$1" = --version ] && echo 'etcd Version: 3.6.18'
                 [ "$1" = --help ] && { echo asked >> ASKED; /bin/cat HELP; }
                 exit 0
                 """

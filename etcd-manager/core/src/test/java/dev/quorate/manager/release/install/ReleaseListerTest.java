@@ -38,14 +38,14 @@ class ReleaseListerTest {
     @Test
     void listsReleasesInSearchOrder() throws Exception {
         var configured = bench.directory("configured");
-        TestMachine.binaries(configured.resolve("3.7.3"), "3.7.3");
+        TestMachine.binaries(configured.resolve("3.7.5"), "3.7.5");
         TestMachine.binaries(configured.resolve("3.4.23"), "3.4.23");
         bench.with("QUORATE_ETCD_BIN", configured);
-        var path = TestMachine.binaries(bench.path(), "3.5.35");
+        var path = TestMachine.binaries(bench.path(), "3.5.37");
         bench.releases()
                 .importFrom(
-                        EtcdVersion.parse("3.6.16"),
-                        TestMachine.binaries(bench.directory("brought"), "3.6.16"),
+                        EtcdVersion.parse("3.6.18"),
+                        TestMachine.binaries(bench.directory("brought"), "3.6.18"),
                         null,
                         ReleaseProgress.SILENT);
         bench.releases().find(EtcdVersion.parse("3.4.23"));
@@ -54,20 +54,20 @@ class ReleaseListerTest {
                 .extracting(r -> r.version().toString(), r -> r.origin(), r -> r.pinned())
                 .containsExactly(
                         tuple("3.4.23", ReleaseOrigin.CONFIGURED, Pinned.YES),
-                        tuple("3.7.3", ReleaseOrigin.CONFIGURED, Pinned.NOT_YET),
-                        tuple("3.6.16", ReleaseOrigin.IMPORTED, Pinned.YES),
-                        tuple("3.5.35", ReleaseOrigin.ON_PATH, Pinned.NOT_YET));
+                        tuple("3.7.5", ReleaseOrigin.CONFIGURED, Pinned.NOT_YET),
+                        tuple("3.6.18", ReleaseOrigin.IMPORTED, Pinned.YES),
+                        tuple("3.5.37", ReleaseOrigin.ON_PATH, Pinned.NOT_YET));
         assertThat(bench.releases().list().getLast().digest())
                 .isEqualTo(Sha256.of(path.resolve("etcd")));
     }
 
     @Test
     void marksBinaryChangedSincePinning() throws Exception {
-        var brought = TestMachine.binaries(bench.directory("brought"), "3.6.16");
-        var version = EtcdVersion.parse("3.6.16");
+        var brought = TestMachine.binaries(bench.directory("brought"), "3.6.18");
+        var version = EtcdVersion.parse("3.6.18");
         bench.releases().importFrom(version, brought, null, ReleaseProgress.SILENT);
         bench.releases().list();
-        TestMachine.tamper(bench.cached("3.6.16").resolve("etcd"));
+        TestMachine.tamper(bench.cached("3.6.18").resolve("etcd"));
 
         assertThat(bench.releases().list())
                 .singleElement()
@@ -79,10 +79,10 @@ class ReleaseListerTest {
     void doesNotRerunUnchangedBinary() throws Exception {
         Files.createDirectories(bench.cache());
         var runs = bench.directory("runs");
-        TestMachine.binaries(bench.path(), "3.6.16");
+        TestMachine.binaries(bench.path(), "3.6.18");
         TestMachine.executable(
                 bench.path().resolve("etcd"),
-                "echo run >> %s; echo 'etcd Version: 3.6.16'\n".formatted(runs));
+                "echo run >> %s; echo 'etcd Version: 3.6.18'\n".formatted(runs));
 
         var first = bench.releases().list();
         assertThat(bench.releases().list()).isEqualTo(first);
@@ -96,14 +96,14 @@ class ReleaseListerTest {
     @Test
     void detectsRewrittenFileOfSameSize() throws Exception {
         Files.createDirectories(bench.cache());
-        TestMachine.binaries(bench.path(), "3.6.16");
+        TestMachine.binaries(bench.path(), "3.6.18");
         var first = bench.releases().list();
         var etcd = bench.path().resolve("etcd");
         var written = Files.getLastModifiedTime(etcd).toInstant();
-        Files.writeString(etcd, Files.readString(etcd).replace("3.6.16", "3.6.15"));
+        Files.writeString(etcd, Files.readString(etcd).replace("3.6.18", "3.6.15"));
         Files.setLastModifiedTime(etcd, FileTime.from(written.plusSeconds(1)));
 
-        assertThat(first.getFirst().version()).hasToString("3.6.16");
+        assertThat(first.getFirst().version()).hasToString("3.6.18");
         assertThat(bench.releases().list().getFirst().version()).hasToString("3.6.15");
     }
 

@@ -53,7 +53,7 @@ class SpecReaderTest {
                 .isEqualTo(
                         new ManagedSpec(
                                 "prod",
-                                EtcdVersion.parse("3.6.16"),
+                                EtcdVersion.parse("3.6.18"),
                                 3,
                                 List.of(
                                         host("h1", "a", 23790),

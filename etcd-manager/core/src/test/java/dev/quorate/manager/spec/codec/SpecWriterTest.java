@@ -90,7 +90,7 @@ class SpecWriterTest {
                         metadata:
                           name: prod
                         spec:
-                          version: 3.6.16
+                          version: 3.6.18
                           members: 3
                           hosts:
                             - name: h1
@@ -176,7 +176,7 @@ class SpecWriterTest {
             }
             return new ManagedSpec(
                     oneOf("prod", "yes", "123", "0x1", "a-b", "null"),
-                    EtcdVersion.parse(oneOf("3.4.23", "3.5.35", "3.6.0", "3.7.12")),
+                    EtcdVersion.parse(oneOf("3.4.23", "3.5.37", "3.6.0", "3.7.12")),
                     1 + random.nextInt(Math.min(7, hosts.size())),
                     hosts,
                     new EtcdSettings((16L << 20) + random.nextLong(99L << 30), flags()),

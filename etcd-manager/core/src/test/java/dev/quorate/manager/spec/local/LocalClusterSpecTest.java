@@ -36,13 +36,13 @@ class LocalClusterSpecTest {
 
     @Test
     void givesEachMemberItsOwnHostPortsAndDirectory() throws IOException {
-        var spec = local().create("dev", 3, EtcdVersion.parse("3.5.35"), BASE);
+        var spec = local().create("dev", 3, EtcdVersion.parse("3.5.37"), BASE);
 
         assertThat(spec.hosts())
                 .containsExactly(host("local-1", 100), host("local-2", 102), host("local-3", 104));
         assertThat(spec.name()).isEqualTo("dev");
         assertThat(spec.members()).isEqualTo(3);
-        assertThat(spec.version()).isEqualTo(EtcdVersion.parse("3.5.35"));
+        assertThat(spec.version()).isEqualTo(EtcdVersion.parse("3.5.37"));
         assertThat(spec.backup().store()).isEmpty();
     }
 

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 class EtcdVersionTest {
     @ParameterizedTest
-    @ValueSource(strings = {"3.4.23", "3.5.35", "3.6.16", "3.7.0", "3.7.12"})
+    @ValueSource(strings = {"3.4.23", "3.5.37", "3.6.18", "3.7.0", "3.7.12"})
     void roundTripsSupportedVersions(String text) {
         assertThat(EtcdVersion.parse(text)).hasToString(text);
     }
@@ -24,13 +24,13 @@ class EtcdVersionTest {
             quoteCharacter = '"',
             value = {
                 "3.5       | '3.5' is not an etcd version: use all three numbers, for example"
-                        + " 3.5.35",
+                        + " 3.5.37",
                 "v3.6.14   | 'v3.6.14' is not an etcd version: remove the v and use 3.6.14",
                 "latest    | 'latest' is not an etcd version: use three numbers, for example"
-                        + " 3.6.16",
-                "3.6.14-rc | only released versions are supported, for example 3.6.16",
-                "3.7.0+x   | only released versions are supported, for example 3.7.3",
-                "3.99.0    | etcd 3.99.0 is not supported: use 3.4.23 to 3.7.x, for example 3.6.16",
+                        + " 3.6.18",
+                "3.6.14-rc | only released versions are supported, for example 3.6.18",
+                "3.7.0+x   | only released versions are supported, for example 3.7.5",
+                "3.99.0    | etcd 3.99.0 is not supported: use 3.4.23 to 3.7.x, for example 3.6.18",
                 "3.4.22    | etcd 3.4.22 is not supported: use 3.4.23 to 3.7.x, for example 3.4.45",
                 "4.6.0     | etcd 4.6.0 is not supported",
                 "2.7.0     | etcd 2.7.0 is not supported",
@@ -45,10 +45,10 @@ class EtcdVersionTest {
     @ValueSource(
             strings = {
                 "",
-                " 3.6.16",
-                "3.6.16 ",
-                "3.6.16\n",
-                "03.6.16",
+                " 3.6.18",
+                "3.6.18 ",
+                "3.6.18\n",
+                "03.6.18",
                 "3.06.16",
                 "3.6.-1",
                 "3.6.1.2",
@@ -70,24 +70,38 @@ class EtcdVersionTest {
         assertThat(EtcdVersion.reported("not_decided")).isEmpty();
     }
 
-    @Test
-    void listsDefectsUntilTheReleaseThatFixesThem() {
-        assertThat(new EtcdVersion(3, 4, 20).defects()).hasSize(3);
-        assertThat(new EtcdVersion(3, 4, 33).defects())
-                .hasSize(2)
-                .first()
+    @ParameterizedTest
+    @CsvSource({
+        "acknowledged write in a crash, 3.4.20, 3.4.21",
+        "inconsistent data, 3.5.2, 3.5.3",
+        "miss a deletion, 3.4.33, 3.4.34",
+        "miss a deletion, 3.5.15, 3.5.16",
+        "while a member receives a snapshot, 3.4.37, 3.4.38",
+        "while a member receives a snapshot, 3.5.22, 3.5.23",
+        "while a member receives a snapshot, 3.6.4, 3.6.5",
+        "has just received, 3.5.34, 3.5.35",
+        "has just received, 3.6.14, 3.6.15",
+        "has just received, 3.7.1, 3.7.2",
+        "--force-new-cluster, 3.5.35, 3.5.36",
+        "--force-new-cluster, 3.6.16, 3.6.17",
+        "--force-new-cluster, 3.7.3, 3.7.4",
+        "after a defragmentation, 3.5.36, 3.5.37",
+        "after a defragmentation, 3.6.17, 3.6.18",
+        "after a defragmentation, 3.7.4, 3.7.5",
+        "turns off authorization, 3.5.35, 3.5.36",
+        "roles do not allow, 3.4.43, 3.4.44",
+        "roles do not allow, 3.5.36, 3.5.37",
+        "roles do not allow, 3.6.17, 3.6.18",
+        "roles do not allow, 3.7.4, 3.7.5"
+    })
+    void listsADefectUntilTheReleaseThatFixesIt(String defect, String affected, String fixed) {
+        assertThat(EtcdVersion.reported(affected).orElseThrow().defects())
+                .filteredOn(text -> text.contains(defect))
+                .singleElement()
                 .asString()
-                .contains("3.4.34");
-        assertThat(new EtcdVersion(3, 5, 2).defects()).hasSize(3);
-        assertThat(new EtcdVersion(3, 5, 15).defects())
-                .hasSize(2)
-                .first()
-                .asString()
-                .contains("3.5.16");
-        assertThat(Stream.of("3.4.37", "3.5.22", "3.6.4").map(EtcdVersion::parse))
-                .allMatch(version -> version.defects().size() == 1);
-        assertThat(Stream.of("3.4.38", "3.5.23", "3.6.5", "3.7.0").map(EtcdVersion::parse))
-                .allMatch(version -> version.defects().isEmpty());
+                .endsWith("(fixed in %s)".formatted(fixed));
+        assertThat(EtcdVersion.reported(fixed).orElseThrow().defects())
+                .noneMatch(text -> text.contains(defect));
     }
 
     @Test
@@ -111,17 +125,17 @@ class EtcdVersionTest {
         assertThat(later.runnable()).isEqualTo(later);
         assertThat(later.newestKnownPatch()).isEqualTo(later);
         assertThat(EtcdVersion.ofLine(later.line()).sameLineAs(later)).isTrue();
-        assertThat(EtcdVersion.parse("3.7.3").needsV2CheckToReach(later, Map.of())).isFalse();
+        assertThat(EtcdVersion.parse("3.7.5").needsV2CheckToReach(later, Map.of())).isFalse();
     }
 
     @Test
     void comparesNumerically() {
         assertThat(
-                        Stream.of("3.6.16", "3.5.35", "3.6.9", "3.4.23")
+                        Stream.of("3.6.18", "3.5.37", "3.6.9", "3.4.23")
                                 .map(EtcdVersion::parse)
                                 .sorted())
                 .map(EtcdVersion::toString)
-                .containsExactly("3.4.23", "3.5.35", "3.6.9", "3.6.16");
+                .containsExactly("3.4.23", "3.5.37", "3.6.9", "3.6.18");
     }
 
     @ParameterizedTest
@@ -151,7 +165,7 @@ class EtcdVersionTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"3.4.45, false", "3.5.0, true", "3.7.3, true"})
+    @CsvSource({"3.4.45, false", "3.5.0, true", "3.7.5, true"})
     void identifiesFeaturesAddedIn35(String version, boolean expected) {
         assertThat(EtcdVersion.parse(version).restoresWithEtcdutl()).isEqualTo(expected);
     }
@@ -169,7 +183,7 @@ class EtcdVersionTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.4.23", "3.5.6", "3.5.35", "3.6.0", "3.6.16", "3.7.3"})
+    @ValueSource(strings = {"3.4.23", "3.5.6", "3.5.37", "3.6.0", "3.6.18", "3.7.5"})
     void acceptsVersionsWithoutKnownDataLossBugs(String version) {
         assertThat(EtcdVersion.parse(version).dataLossBug()).isEmpty();
     }

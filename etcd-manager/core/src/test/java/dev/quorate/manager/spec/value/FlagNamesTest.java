@@ -15,7 +15,7 @@ import java.util.Set;
 class FlagNamesTest {
     private static final FlagNames ETCD_3_6 =
             new FlagNames(
-                    EtcdVersion.parse("3.6.16"),
+                    EtcdVersion.parse("3.6.18"),
                     Set.of(
                             "heartbeat-interval",
                             "election-timeout",
@@ -34,7 +34,7 @@ class FlagNamesTest {
     void reportsUnknownFlagWithPositionVersionAndSuggestion() {
         assertThat(problems("snapshot-cuont: 10000"))
                 .containsExactly(
-                        "16:7: spec.etcd.flags.snapshot-cuont: etcd 3.6.16 has no flag"
+                        "16:7: spec.etcd.flags.snapshot-cuont: etcd 3.6.18 has no flag"
                                 + " snapshot-cuont; did you mean snapshot-count?");
     }
 
@@ -49,15 +49,15 @@ class FlagNamesTest {
     @Test
     void suggestsFlagWithoutExperimentalPrefix() {
         assertThat(problems("experimental-compact-hash-check-time: 1m").getFirst())
-                .endsWith("; in etcd 3.6.16 the flag is named compact-hash-check-time");
+                .endsWith("; in etcd 3.6.18 the flag is named compact-hash-check-time");
     }
 
     @Test
     void refersToHelpWithoutCloseMatch() {
         assertThat(problems("enable-v2: true").getFirst())
                 .endsWith(
-                        "etcd 3.6.16 has no flag enable-v2; remove the flag, or check the --help of"
-                                + " etcd 3.6.16 (quorate etcd list shows its path)");
+                        "etcd 3.6.18 has no flag enable-v2; remove the flag, or check the --help of"
+                                + " etcd 3.6.18 (quorate etcd list shows its path)");
     }
 
     @Test
@@ -67,11 +67,11 @@ class FlagNamesTest {
 
     @Test
     void rejectsVersionThatChangedAfterFlagsWereListed() {
-        var text = spec("snapshot-count: 1").with("3.6.16", "3.5.35");
+        var text = spec("snapshot-count: 1").with("3.6.18", "3.5.37");
 
         assertThat(problems(text))
                 .containsExactly(
-                        "6:12: spec.version: changed from 3.6.16 to 3.5.35 while the file was being"
+                        "6:12: spec.version: changed from 3.6.18 to 3.5.37 while the file was being"
                                 + " read; run the command again");
     }
 
@@ -88,7 +88,7 @@ class FlagNamesTest {
                 metadata:
                   name: dev
                 spec:
-                  version: 3.6.16
+                  version: 3.6.18
                   members: 1
                   hosts:
                     - name: here
