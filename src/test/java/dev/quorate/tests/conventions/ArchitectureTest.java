@@ -353,6 +353,11 @@ class ArchitectureTest {
                     (StoreClaims.publish|Escrow.update): RepositorySettings
                     RepositorySettings.markAsMoved: ClaimService
                     BackupRepository.recordOwner: SnapshotBackup
+                    # Only two commands change an existing hold, and one class takes each hold to both stores.
+                    BackupService.hold: BackupHoldCommand
+                    BackupService.release: BackupReleaseCommand
+                    BackupHolds.(hold|release): BackupHolds BackupService
+                    RetentionHolds.(hold|release|place|recordSplitBrain): BackupHolds RetentionHolds
                     # A command must pass a kit's store to KitStore, because the backups may have moved. For a drill, KitInput has done so.
                     RecoveryKit.store: KitFile KitReader KitRecord KitText
                     KitReader.store: ClusterAdoptCommand DrDrillCommand KitInput

@@ -2,6 +2,7 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.InProcessCli;
 
@@ -15,12 +16,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
-/// Checks on the model that the name of a backup works wherever its ID does.
+/// Checks on the model that the name of a backup works wherever its ID does, and that a hold stays
+/// as the operator has placed it, in every store.
 @Tag("simulation")
 class NamedBackupScenariosTest {
     private static JsonNode backUp(Story story, String options) throws Exception {
-        return story.run("backup now --wait -o json " + options).expect(0).json();
+        return story.run(("backup now --wait -o json " + options).strip()).expect(0).json();
     }
 
     private static CommandRun elsewhere(Story story, String command) {
@@ -105,5 +111,105 @@ class NamedBackupScenariosTest {
             assertThat(story.run("backup show pre-upgrade --manifest").expect(0).out())
                     .contains(id);
         });
+    }
+
+    @Test
+    void restoreHoldsItsOwnSnapshotIfTheNewestBackupIsHeld() throws IOException {
+        Story.play(story -> {
+            story.deployment.manager.startDaemon();
+            story.deployment.pass(3);
+            JsonNode named = backUp(story, "--name pre-upgrade --hold 30d --reason CHG-7");
+            story.deployment.pass(3);
+            story.deployment.application.close();
+
+            CommandRun restore = story.run("restore run --in-place --to-backup pre-upgrade");
+            Matcher saved =
+                    Pattern.compile("current state as backup (\\S+),")
+                            .matcher(restore.expect(0).err());
+            assertThat(saved.find()).as(restore.err()).isTrue();
+            story.run("backup release " + saved.group(1)).expect(0);
+
+            assertThat(hold(story, "pre-upgrade")).isEqualTo(named.path("hold"));
+        });
+    }
+
+    @Test
+    void holdReachesBothStoresWithoutADaemon() throws IOException {
+        Story.play(story -> {
+            String there = " --store " + addSecondary(story);
+            String id = backUp(story, "--name audit --hold 1d").path("id").asString();
+            story.run("backup copy").expect(0);
+
+            story.run("backup hold audit --reason CHG-8").expect(0);
+            assertThat(hold(story, "audit" + there)).isEqualTo(hold(story, "audit"));
+            assertThat(hold(story, "audit").path("expiresAt").isNull()).isTrue();
+
+            story.run("backup release audit" + there).expect(0);
+            assertThat(hold(story, id).isNull()).isTrue();
+
+            story.run("backup hold " + id + " --reason CHG-9" + there).expect(0);
+            assertThat(hold(story, id).path("reason").asString()).isEqualTo("CHG-9");
+        });
+    }
+
+    @Test
+    void unreachableSecondaryIsAWarningAndLaterPrunesNoHeldBackup() throws IOException {
+        Story.play(story -> {
+            Path secondary = addSecondary(story);
+            Path unmounted = story.deployment.root.resolve("unmounted");
+            String id = backUp(story, "").path("id").asString();
+            Path file = story.deployment.root.resolve("old.db");
+            story.run("backup export %s --to-file %s".formatted(id, file) + story.day.identity())
+                    .expect(0);
+            // Only its hold keeps an imported backup.
+            String imported =
+                    story.run("backup import -o json " + file).json().path("id").asString();
+            story.run("backup copy").expect(0);
+            story.run("backup release " + imported).expect(0);
+            String prune = "backup prune --dry-run -o json --store " + secondary;
+            assertThat(story.run(prune).json().path("removed").toString()).contains(imported);
+            Files.move(secondary, unmounted);
+
+            for (String command :
+                    List.of("release " + id, "hold " + imported, "now --wait --hold 1d")) {
+                assertThat(story.run("backup " + command).expect(3).err())
+                        .contains("in the secondary store");
+            }
+
+            Files.move(unmounted, secondary);
+            assertThat(story.run(prune).json().path("removed").toString()).doesNotContain(imported);
+            Files.move(story.deployment.store(), unmounted);
+            story.run("backup prune --store " + secondary).expectRefusal(11, "without the holds");
+            Files.move(unmounted, story.deployment.store());
+        });
+    }
+
+    @Test
+    void secondImportKeepsTheOperatorsReason() throws IOException {
+        Story.play(story -> {
+            Path file = story.deployment.root.resolve("old.db");
+            String id = backUp(story, "").path("id").asString();
+            story.run("backup export %s --to-file %s".formatted(id, file) + story.day.identity())
+                    .expect(0);
+            String imported =
+                    story.run("backup import -o json " + file).json().path("id").asString();
+            story.run("backup hold " + imported + " --reason audit").expect(0);
+
+            story.run("backup import " + file).expect(0);
+
+            assertThat(hold(story, imported).path("reason").asString()).isEqualTo("audit");
+        });
+    }
+
+    private static JsonNode hold(Story story, String backup) throws Exception {
+        return story.run("backup show --manifest -o json " + backup).expect(0).json().path("hold");
+    }
+
+    private static Path addSecondary(Story story) throws Exception {
+        Path directory = Files.createDirectory(story.deployment.root.resolve("secondary"));
+        Optional<StoreAddress> secondary = Optional.of(new StoreAddress.Directory(directory));
+        Path spec = story.spec(stored -> stored.withStores(stored.backup().store(), secondary));
+        story.run("cluster apply -f " + spec).expect(0);
+        return directory;
     }
 }

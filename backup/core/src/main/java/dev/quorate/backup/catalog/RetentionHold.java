@@ -51,6 +51,18 @@ public record RetentionHold(
         return effective && expiresAt().isEmpty();
     }
 
+    /// Returns whichever hold protects the backup for longer.
+    public RetentionHold orLonger(RetentionHold other) {
+        if (!other.effective) {
+            return this;
+        }
+        if (!effective) {
+            return other;
+        }
+        Instant end = expiresAt().orElse(Instant.MAX);
+        return other.expiresAt().orElse(Instant.MAX).isAfter(end) ? other : this;
+    }
+
     /// The content of `hold.json`.
     @Versioned(format = 1)
     public record Stored(
@@ -58,7 +70,20 @@ public record RetentionHold(
             String reason,
             Optional<SplitBrain> splitBrain,
             Optional<String> name,
-            Optional<Instant> expiresAt) {}
+            Optional<Instant> expiresAt) {
+        public static Stored of(BackupId id, HoldTerms terms) {
+            return new Stored(
+                    id.toString(),
+                    terms.reason(),
+                    Optional.empty(),
+                    terms.name(),
+                    terms.expiresAt());
+        }
+
+        public Stored with(SplitBrain writes) {
+            return new Stored(id, reason, Optional.of(writes), name, expiresAt);
+        }
+    }
 
     /// The writes that members accepted beyond the source of an in-place restore or a quorum
     /// recovery.
@@ -124,6 +149,18 @@ public record RetentionHold(
     public static RetentionHold read(
             BackupStore store, ObjectKey key, BackupId id, VerifyingKey owner) throws IOException {
         try {
+            return readOrFail(store, key, id, owner);
+        } catch (UnreadableException mayBeReal) {
+            return UNREAD;
+        }
+    }
+
+    /// Like [#read], for a caller that needs the terms.
+    ///
+    /// @throws UnreadableException if the store does not return the hold
+    public static RetentionHold readOrFail(
+            BackupStore store, ObjectKey key, BackupId id, VerifyingKey owner) throws IOException {
+        try {
             var json = SignedJson.read(store, key);
             var untrusted = json.signatureStatus().problem("the hold", owner);
             if (untrusted.isPresent()) {
@@ -148,8 +185,6 @@ public record RetentionHold(
                                     .formatted(hold.id()));
         } catch (NoSuchFileException released) {
             return NONE;
-        } catch (UnreadableException mayBeReal) {
-            return UNREAD;
         } catch (DocumentException damaged) {
             return invalidButEffective("cannot be read: " + damaged.getMessage());
         }

@@ -399,13 +399,20 @@ public record RepositoryCopy(
                 // Even if the target has pruned it, which may have happened before the hold
                 // arrived.
                 Document manifest = copyData(pass, place, context);
-                pass.write(
-                        pass.layout.part(place.lineage(), place.id(), RepositoryLayout.HOLD), hold);
+                if (!hasPermanentHold(pass, key)) {
+                    pass.write(key, hold);
+                }
                 publish(pass, place, manifest);
             }
         } else if (place.name().equals(RepositoryLayout.MANIFEST) && !complete) {
             if (!hasPruned(pass, place, pruned, context)) {
                 publish(pass, place, copyData(pass, place, context));
+                // A command that held the backup during the copy has found nothing to hold here.
+                Optional<StoredObject> hold =
+                        source.find(layout.part(lineage, place.id(), RepositoryLayout.HOLD));
+                if (hold.isPresent() && !context.rejected().containsKey(hold.get())) {
+                    pass.attempt(hold.get(), late -> snapshot(pass, late.key(), pruned, context));
+                }
             }
         }
     }

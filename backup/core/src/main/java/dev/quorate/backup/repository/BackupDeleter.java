@@ -96,7 +96,7 @@ public final class BackupDeleter {
         }
         repository.delete(manifest);
         if (hold.effective()) {
-            repository.holds().release(manifest);
+            repository.holds().removeIfBackupIsGone(manifest);
         }
         return true;
     }

@@ -389,7 +389,7 @@ public final class BackupRepository {
     }
 
     /// Checks whether the manifest is intact and the data exists.
-    boolean complete(Manifest manifest) throws IOException {
+    public boolean complete(Manifest manifest) throws IOException {
         try {
             if (!hasManifest(manifest)) {
                 return false;

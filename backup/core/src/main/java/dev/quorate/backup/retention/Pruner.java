@@ -13,6 +13,8 @@ import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.PruneSummaries;
+import dev.quorate.backup.catalog.RetentionHold;
+import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.format.VerificationLevel;
@@ -99,6 +101,7 @@ public final class Pruner {
     private Optional<Path> scratch = Optional.empty();
     private String address = "";
     private History history = _ -> () -> {};
+    private Holds otherHolds = _ -> Map.of();
 
     public Pruner(
             BackupRepository backups,
@@ -138,6 +141,18 @@ public final class Pruner {
     public Pruner reportingTo(History history, String address) {
         this.history = history;
         this.address = address;
+        return this;
+    }
+
+    /// Reads the holds that some backups have in another store.
+    @FunctionalInterface
+    public interface Holds {
+        Map<BackupId, RetentionHold> of(List<Manifest> backups) throws IOException;
+    }
+
+    /// Also retains the backups that are held in another store.
+    public Pruner respecting(Holds holds) {
+        otherHolds = holds;
         return this;
     }
 
@@ -203,12 +218,15 @@ public final class Pruner {
         return plan;
     }
 
-    private Map<RetentionCandidate, Backup> ownBackups(Catalog catalog) {
-        return catalog.backups().stream()
-                .filter(Backup::trusted)
+    private Map<RetentionCandidate, Backup> ownBackups(Catalog catalog) throws IOException {
+        List<Backup> own = catalog.backups().stream().filter(Backup::trusted).toList();
+        Map<BackupId, RetentionHold> elsewhere =
+                otherHolds.of(own.stream().map(Backup::manifest).toList());
+        return own.stream()
                 .collect(
                         Collectors.toMap(
-                                backup -> candidate(backup, catalog), Function.identity()));
+                                backup -> candidate(backup, elsewhere, catalog),
+                                Function.identity()));
     }
 
     /// Returns the gaps that end before the base of the recovery window. No segment may follow such
@@ -270,13 +288,16 @@ public final class Pruner {
                 Subcommand.BACKUP_STATUS.on(backups.cluster()).comment("lists the branches"));
     }
 
-    private static RetentionCandidate candidate(Backup backup, Catalog catalog) {
+    private static RetentionCandidate candidate(
+            Backup backup, Map<BackupId, RetentionHold> elsewhere, Catalog catalog) {
+        RetentionHold hold =
+                backup.hold().orLonger(elsewhere.getOrDefault(backup.id(), RetentionHold.NONE));
         return new RetentionCandidate(
                 backup.id(),
                 backup.lineage(),
                 verificationState(backup, catalog),
-                backup.held(),
-                backup.hold().expiresAt());
+                hold.effective(),
+                hold.expiresAt());
     }
 
     private static VerificationState verificationState(Backup backup, Catalog catalog) {

@@ -365,6 +365,7 @@ class RepositoryCopyTest {
 
     @Test
     void keepsOnlyCountAndFewShortExamplesOfRejectedObjects() throws Exception {
+        var intact = source.window();
         for (int i = 0; i < 1100; i++) {
             plant(
                     "%s%s/%020d-%020d.json".formatted(LAYOUT.gaps(), LINEAGE, i, i),
@@ -377,7 +378,7 @@ class RepositoryCopyTest {
         assertThat(result.rejected()).isEqualTo(1100);
         assertThat(result.examples()).hasSize(3);
         assertThat(rejected.values()).hasSize(1000).allMatch(problem -> problem.length() < 500);
-        assertThat(window()).isEqualTo(source.window());
+        assertThat(window()).isEqualTo(intact);
     }
 
     @Test
@@ -568,11 +569,43 @@ class RepositoryCopyTest {
                 .isEqualTo(held);
     }
 
+    @Test
+    void copyingLostDataAgainDoesNotShortenTheTargetsHold() throws Exception {
+        Manifest held = holdBriefly();
+        var _ = copy();
+        var _ = backups().holds().hold(held, "audit", source.key);
+        target.delete(LAYOUT.data(held));
+
+        assertThat(copy().backups()).isEqualTo(1);
+
+        assertThat(prune(target).backups()).doesNotContain(held);
+    }
+
+    @Test
+    void copiesAHoldThatIsPlacedWhileTheDataIsCopied() throws Exception {
+        BackupStore holding =
+                new ForwardingStore(target) {
+                    @Override
+                    public PutResult put(
+                            ObjectKey key, ObjectSource content, PutCondition condition)
+                            throws IOException, InterruptedException {
+                        if (key.equals(LAYOUT.manifest(LINEAGE, base.id()))) {
+                            var _ = source.backups.holds().hold(base, "late", source.key);
+                        }
+                        return super.put(key, content, condition);
+                    }
+                };
+
+        var _ = copy(source.store, holding);
+
+        assertThat(backups().holds().held(base, source.key.verifyingKey())).isTrue();
+    }
+
     private Manifest holdBriefly() throws Exception {
         Manifest held = source.snapshot(NOON.plusSeconds(10));
         source.snapshot(NOON.plusSeconds(5000));
         var terms = new HoldTerms(Optional.of("old"), "", Optional.of(NOON.plusSeconds(20)));
-        source.backups.holds().hold(held, terms, source.key);
+        assertThat(source.backups.holds().place(held, terms, source.key)).isTrue();
         return held;
     }
 

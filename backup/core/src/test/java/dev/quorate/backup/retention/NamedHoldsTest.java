@@ -12,8 +12,11 @@ import dev.quorate.backup.catalog.HoldTerms;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RetentionHold;
 import dev.quorate.backup.format.SignedJson;
+import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.format.Versioned;
 import dev.quorate.backup.log.segment.StoredCluster;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.FaultyObjectStore;
 import dev.quorate.certs.SigningKey;
 
 import org.junit.jupiter.api.AfterEach;
@@ -53,7 +56,7 @@ class NamedHoldsTest {
 
     private void hold(Manifest backup, String name, SigningKey key) throws Exception {
         var terms = new HoldTerms(Optional.of(name), "upgrade", Optional.of(day(10)));
-        stored.backups.holds().hold(backup, terms, key);
+        assertThat(stored.backups.holds().place(backup, terms, key)).isTrue();
     }
 
     private Pruner pruner(int day) {
@@ -167,6 +170,41 @@ class NamedHoldsTest {
 
         assertThat(stored.catalog().find("first").hold().terms())
                 .contains(new HoldTerms(Optional.of("first"), "audit", Optional.empty()));
+    }
+
+    @Test
+    void newHoldAndSplitBrainLeaveTheTermsAsTheyAre() throws Exception {
+        RetentionHold before = stored.find(first).hold();
+        HoldTerms other = HoldTerms.untilReleased("other");
+        var writes = new RetentionHold.SplitBrain(List.of("h1/old"), 2, 3, 1, 0, true, false);
+
+        assertThat(stored.backups.holds().place(first, other, stored.key)).isFalse();
+        stored.backups.holds().recordSplitBrain(first, writes, other, stored.key);
+
+        assertThat(stored.find(first).hold()).isEqualTo(before);
+    }
+
+    @Test
+    void holdingAgainFailsRatherThanDropTheNameOfAnUnreadHold() throws Exception {
+        var unreadable =
+                BackupRepository.open(
+                        FaultyObjectStore.unreadable(stored.store, "hold.json", 0),
+                        stored.backups.cluster());
+
+        assertThatThrownBy(() -> unreadable.holds().hold(first, "audit", stored.key))
+                .isInstanceOf(UnreadableException.class);
+
+        assertThat(find("first")).isEqualTo(first);
+    }
+
+    @Test
+    void failedHoldKeepsTheEarlierOneOfABackupWhoseDataIsMissing() throws Exception {
+        Files.delete(stored.file(first, "data.zst"));
+
+        assertThatThrownBy(() -> stored.backups.holds().hold(first, "audit", stored.key))
+                .hasMessageContaining("cannot hold");
+
+        assertThat(stored.find(first).hold().name()).contains("first");
     }
 
     /// `hold.json` as 0.2.0 reads and writes it.

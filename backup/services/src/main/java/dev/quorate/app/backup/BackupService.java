@@ -34,7 +34,6 @@ import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.inspect.ContentReader;
 import dev.quorate.backup.inspect.PathDepth;
 import dev.quorate.backup.snapshot.SnapshotFile;
-import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.state.LockManager.Role;
@@ -77,10 +76,12 @@ public final class BackupService {
     ///
     /// @param warnings problems that occurred while this backup was taken
     /// @param caveats limitations of the store and of the checks, which are no fault of this backup
+    /// @param missedHold why the secondary store may lack the backup's hold
     public record Created(
             @JsonValue BackupInfo backup,
             List<String> warnings,
             List<String> caveats,
+            Optional<BackupHolds.Missed> missedHold,
             BackupTimes times) {}
 
     /// A backup with its contents, which are empty if the snapshot was not read.
@@ -96,7 +97,13 @@ public final class BackupService {
             String id, String file, long bytes, String sha256, @JsonIgnore BackupInfo backup) {}
 
     /// The hold state of a backup after a change.
-    public record HoldState(String id, boolean held, @JsonIgnore boolean wasHeld) {}
+    ///
+    /// @param missed why the other store of the spec lacks the change
+    public record HoldState(
+            String id,
+            boolean held,
+            @JsonIgnore boolean wasHeld,
+            @JsonIgnore Optional<BackupHolds.Missed> missed) {}
 
     /// Takes a snapshot, verifies it and uploads it.
     ///
@@ -159,8 +166,10 @@ public final class BackupService {
                             scope.requireTrust(),
                             captured.verification(),
                             false);
+            Optional<BackupHolds.Missed> missed = Optional.empty();
             if (hold != null) {
-                backup = backup.with(hold.place(scope, captured.manifest()));
+                missed = hold.place(scope, captured.manifest());
+                backup = backup.with(RetentionHold.of(hold.termsFor(captured.manifest())));
             }
             var caveats = new ArrayList<>(scope.store().capabilities().warnings());
             HistoryLedger.current(cluster.state())
@@ -176,7 +185,8 @@ public final class BackupService {
                     .map(Warning::text)
                     .filter(text -> !warnings.contains(text))
                     .ifPresent(warnings::add);
-            return new Created(BackupInfo.of(backup, scope), warnings, caveats, captured.times());
+            return new Created(
+                    BackupInfo.of(backup, scope), warnings, caveats, missed, captured.times());
         }
     }
 
@@ -309,56 +319,22 @@ public final class BackupService {
                 backup);
     }
 
-    /// Exempts a backup from retention.
+    /// Exempts a backup from retention until it is released. Only `backup hold` may call this,
+    /// because it changes an existing hold; other code uses [BackupHolds#place].
     public HoldState hold(String id, String reason) throws IOException, InterruptedException {
-        var cluster = scope.requireOwnership();
+        var _ = scope.requireOwnership();
         var backup = scope.find(id);
-        scope.repository()
-                .holds()
-                .hold(backup.manifest(), Text.printable(reason), cluster.pki().signer());
-        return new HoldState(backup.id().toString(), true, backup.held());
+        Optional<BackupHolds.Missed> missed =
+                new BackupHolds(scope).hold(backup.manifest(), Text.printable(reason));
+        return new HoldState(backup.id().toString(), true, backup.held(), missed);
     }
 
-    /// Removes the hold from a backup. A release in the configured store covers the secondary too,
-    /// because the daemon copies no deletions.
-    public HoldState release(String id) throws IOException {
-        var cluster = scope.requireOwnership();
+    /// Removes the hold from a backup. Only `backup release` may call this.
+    public HoldState release(String id) throws IOException, InterruptedException {
+        var _ = scope.requireOwnership();
         var backup = scope.find(id);
-        requireDecided(cluster, backup);
-        var held = scope.repository().holds().release(backup.manifest());
-        if (scope.secondary().isPresent() && scope.isConfiguredStore()) {
-            try (var secondary =
-                    ClusterStore.open(
-                            scope.stores(), cluster, StoreChoice.of(scope.secondary().get()))) {
-                held |= secondary.repository().holds().release(backup.manifest());
-            } catch (OperatorException failed) {
-                throw failed.withUnchanged(
-                                "The backup is released in the backup store, but not in the"
-                                        + " secondary store.")
-                        .withRemedy(
-                                Subcommand.BACKUP_RELEASE
-                                        .on(scope.name())
-                                        .with(backup.id())
-                                        .withAll(scope.secondary().orElseThrow().arguments()));
-            }
-        }
-        return new HoldState(backup.id().toString(), false, held);
-    }
-
-    private void requireDecided(Cluster cluster, Backup backup) throws IOException {
-        Optional<RetentionHold.SplitBrain> writes =
-                scope.repository()
-                        .holds()
-                        .splitBrain(backup.manifest(), cluster.pki().signer().verifyingKey());
-        // The decision is recorded only in the configured store.
-        if (writes.isPresent() && !writes.get().accepted() && scope.isConfiguredStore()) {
-            throw ErrorCode.SPLIT_BRAIN_UNDECIDED.error(
-                    "cannot release backup %s: it has the writes of a split brain, %s"
-                            .formatted(backup.id(), writes.get().describe()),
-                    "The backup is still held.",
-                    new ReturnedCopies.Saved(backup.id().toString(), writes.get())
-                            .remedy(cluster.name()));
-        }
+        BackupHolds.Outcome released = new BackupHolds(scope).release(backup.manifest());
+        return new HoldState(backup.id().toString(), false, released.changed(), released.missed());
     }
 
     /// The recovery window, and the losses that an operator can accept.

@@ -3,6 +3,7 @@ package dev.quorate.app.backup;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
+import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
@@ -63,10 +64,11 @@ public final class ClaimService implements ClusterConnector.Publisher, ClaimChec
 
     /// @throws OperatorException if the call fails or takes too long
     public <T> T callStore(Cluster cluster, StoreCall<T> call) throws InterruptedException {
-        return callStore(cluster, StoreChoice.CONFIGURED, call);
+        return callStore(stores, cluster, StoreChoice.CONFIGURED, call);
     }
 
-    private <T> T callStore(Cluster cluster, StoreChoice choice, StoreCall<T> call)
+    static <T> T callStore(
+            StoreOpener stores, Cluster cluster, StoreChoice choice, StoreCall<T> call)
             throws InterruptedException {
         var task =
                 new FutureTask<T>(() -> {
@@ -126,12 +128,27 @@ public final class ClaimService implements ClusterConnector.Publisher, ClaimChec
     Optional<Problem> markAsMoved(Cluster cluster, StoreAddress former)
             throws InterruptedException {
         try {
-            return callStore(
-                    cluster,
-                    StoreChoice.of(former),
-                    repository -> repository.settings(cluster).markAsMoved());
+            requireMarkedAsMoved(cluster, former);
+            return Optional.empty();
         } catch (OperatorException failed) {
             return Optional.of(new Problem(failed.problem()));
+        }
+    }
+
+    /// Like [#markAsMoved], but throws the failure.
+    void requireMarkedAsMoved(Cluster cluster, StoreAddress former) throws InterruptedException {
+        Optional<Problem> refusal =
+                callStore(
+                        stores,
+                        cluster,
+                        StoreChoice.of(former),
+                        repository -> repository.settings(cluster).markAsMoved());
+        if (refusal.isPresent()) {
+            throw ErrorCode.NOT_APPLICABLE.error(
+                    refusal.get().text(),
+                    Remedy.check(
+                            "replace every copy of the recovery kit that names this store, or"
+                                    + " delete the store"));
         }
     }
 

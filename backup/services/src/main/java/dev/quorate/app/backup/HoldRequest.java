@@ -8,7 +8,6 @@ import dev.quorate.Text;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.HoldTerms;
 import dev.quorate.backup.catalog.Manifest;
-import dev.quorate.backup.catalog.RetentionHold;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -56,18 +55,19 @@ public record HoldRequest(Optional<String> name, String reason, Optional<Duratio
         }
     }
 
+    HoldTerms termsFor(Manifest backup) {
+        return new HoldTerms(name, Text.printable(reason), duration.map(backup.takenAt()::plus));
+    }
+
     /// Holds a backup that was just taken.
-    RetentionHold place(BackupScope scope, Manifest backup)
+    Optional<BackupHolds.Missed> place(BackupScope scope, Manifest backup)
             throws IOException, InterruptedException {
-        var terms =
-                new HoldTerms(name, Text.printable(reason), duration.map(backup.takenAt()::plus));
         try {
-            scope.repository().holds().hold(backup, terms, scope.requireOwnership().pki().signer());
+            return new BackupHolds(scope).place(backup, termsFor(backup)).missed();
         } catch (OperatorException failed) {
             throw failed.withUnchanged(
                     "Backup %s was created, but may have no hold and no name."
                             .formatted(backup.id()));
         }
-        return RetentionHold.of(terms);
     }
 }

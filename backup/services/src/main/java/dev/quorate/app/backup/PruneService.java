@@ -163,7 +163,7 @@ public final class PruneService {
 
     private Pruner pruner(RetentionPolicy policy, Caller caller) throws IOException {
         var cluster = scope.owner();
-        return new ClusterPruner(cluster, caller.user(), clock)
+        return new ClusterPruner(scope.stores(), cluster, caller.user(), clock)
                 .of(scope.repository(), scope.address(), policy)
                 .thinningIn(cluster.state().scratch());
     }

@@ -1,7 +1,6 @@
 package dev.quorate.cli.backup;
 
 import dev.quorate.cli.option.YesOption;
-import dev.quorate.cli.output.ExitCode;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -16,7 +15,9 @@ import java.io.IOException;
         description = {
             "Protect a backup from pruning until it is released",
             "The hold covers only the snapshot, not the changes that were archived after it. A"
-                    + " named backup keeps its name, and its hold no longer expires."
+                    + " named backup keeps its name, and its hold no longer expires.",
+            "The hold is placed in the primary and the secondary store. The exit code is 3 if the"
+                    + " other store cannot be reached."
         },
         footer = {
             "  quorate backup hold 20260102T0304 -c prod",
@@ -35,9 +36,13 @@ public final class BackupHoldCommand extends RepositoryChangeCommand {
     public Integer call() throws IOException, InterruptedException {
         try (var scope = openForWriting()) {
             var hold = services().backups(scope).hold(id, reason);
-            var text = "Backup %s is held and will not be pruned".formatted(hold.id());
+            String result =
+                    hold.missed().isEmpty()
+                            ? "and will not be pruned"
+                            : "only in " + scope.address();
+            String text = "Backup %s is held %s".formatted(hold.id(), result);
             terminal().print(hold, output.format, _ -> terminal().data(text));
-            return ExitCode.DONE;
+            return reportMissed(hold.missed());
         }
     }
 }

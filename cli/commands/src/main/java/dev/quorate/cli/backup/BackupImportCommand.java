@@ -5,7 +5,6 @@ import dev.quorate.app.snapshot.SnapshotFileService;
 import dev.quorate.cli.option.NoEncryptionOption;
 import dev.quorate.cli.option.WaitOptions;
 import dev.quorate.cli.option.YesOption;
-import dev.quorate.cli.output.ExitCode;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -46,7 +45,7 @@ public final class BackupImportCommand extends RepositoryChangeCommand {
             noEncryption.applyTo(scope);
             var imported =
                     SnapshotFileService.importInto(
-                            scope, file, caller(), waiting.lockTimeout(), terminal);
+                            scope, file, "", caller(), waiting.lockTimeout(), terminal);
             var backup = imported.backup();
             if (!imported.checksumVerified()) {
                 terminal.warning(SnapshotFileService.NO_CHECKSUM);
@@ -67,7 +66,7 @@ public final class BackupImportCommand extends RepositoryChangeCommand {
                         terminal.data("  " + backup.location());
                         suggestRestore(scope.name(), backup.id());
                     });
-            return ExitCode.DONE;
+            return reportMissed(imported.missedHold());
         }
     }
 }

@@ -103,7 +103,8 @@ public final class BackupNowCommand extends RepositoryChangeCommand {
                     .escrows(scope.managerState())
                     .markFormerStores(scope.owner().state())
                     .forEach(problem -> terminal.warning(Text.printable(problem.text())));
-            return suspect || !created.warnings().isEmpty() ? ExitCode.WARNINGS : ExitCode.DONE;
+            int ofHold = reportMissed(created.missedHold());
+            return suspect || !created.warnings().isEmpty() ? ExitCode.WARNINGS : ofHold;
         }
     }
 

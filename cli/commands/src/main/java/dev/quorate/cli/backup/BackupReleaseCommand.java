@@ -25,7 +25,7 @@ public final class BackupReleaseCommand extends RepositoryChangeCommand {
     @Mixin private ConfirmOptions confirm;
 
     @Override
-    public Integer call() throws IOException {
+    public Integer call() throws IOException, InterruptedException {
         try (var scope = openForWriting()) {
             var service = services().backups(scope);
             var backup = service.find(id);
@@ -58,7 +58,7 @@ public final class BackupReleaseCommand extends RepositoryChangeCommand {
                                     ? " is released; the retention policy applies again"
                                     : " was not held");
             terminal().print(hold, output.format, _ -> terminal().data(text));
-            return ExitCode.DONE;
+            return reportMissed(hold.missed());
         }
     }
 }

@@ -2,6 +2,8 @@ package dev.quorate.cli.backup;
 
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
+import dev.quorate.Text;
+import dev.quorate.app.backup.BackupHolds;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.UnreadObjects;
@@ -10,10 +12,12 @@ import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.cli.output.ExitCode;
 
 import picocli.CommandLine.Mixin;
 
 import java.io.IOException;
+import java.util.Optional;
 
 /// The base class of commands that work on the backups of one cluster in a store.
 abstract class StoreCommand extends BaseCommand {
@@ -46,6 +50,16 @@ abstract class StoreCommand extends BaseCommand {
         } else {
             backup.acceptLoss().ifAny().ifPresent(terminal()::next);
         }
+    }
+
+    /// Warns if the other store of the spec lacks the change of a hold, and returns the exit code.
+    final int reportMissed(Optional<BackupHolds.Missed> missed) {
+        if (missed.isEmpty()) {
+            return ExitCode.DONE;
+        }
+        terminal().warning(Text.printable(missed.get().problem()));
+        terminal().next(missed.get().remedy());
+        return ExitCode.WARNINGS;
     }
 
     /// Warns that the result lacks objects that the store did not return.

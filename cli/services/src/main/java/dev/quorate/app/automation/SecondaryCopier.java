@@ -266,7 +266,7 @@ public final class SecondaryCopier {
         comparisonDue = Deadline.EXPIRED;
         try (var store = ClusterStore.open(stores, cluster, StoreChoice.of(address))) {
             var pruner =
-                    new ClusterPruner(cluster, ClusterReconciler.USER, automation.clock())
+                    new ClusterPruner(stores, cluster, ClusterReconciler.USER, automation.clock())
                             .of(
                                     store.repository(),
                                     address,

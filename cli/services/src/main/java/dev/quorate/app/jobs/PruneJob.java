@@ -23,7 +23,7 @@ record PruneJob(StoreOpener stores, InstantSource clock) implements Job {
             opened.repository()
                     .requireOwner(cluster.record().uid(), cluster.pki().signer().verifyingKey());
             var pruner =
-                    new ClusterPruner(cluster, task.user(), clock)
+                    new ClusterPruner(stores, cluster, task.user(), clock)
                             .of(
                                     opened.repository(),
                                     opened.address(),

@@ -6,8 +6,10 @@ import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.BackupHolds;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
+import dev.quorate.app.backup.HoldRequest;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.host.ClusterBinaries;
@@ -16,6 +18,7 @@ import dev.quorate.app.rescue.SurvivorCopy;
 import dev.quorate.app.restore.PhaseTimes;
 import dev.quorate.backup.capture.SnapshotBackup.Installed;
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.HoldTerms;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.RecordedState;
@@ -564,13 +567,12 @@ public final class InPlaceRun {
                 (scope, backups) -> {
                     Optional<BackupId> held =
                             RecoverySourceSelector.attempt(
-                                    () -> holdArchived(scope, backups, view),
+                                    () -> holdArchived(scope, view),
                                     _ -> Optional.<BackupId>empty());
                     if (held.isPresent()) {
                         return held.get();
                     }
-                    BackupId id = backUp(backups);
-                    backups.hold(id.toString(), HOLD_REASON);
+                    BackupId id = backUpAndHold(backups);
                     progress.note(
                             "Saved the current state as backup %s, which is held until you release it"
                                     .formatted(id));
@@ -594,8 +596,9 @@ public final class InPlaceRun {
                 _ -> Optional.empty());
     }
 
-    private Optional<BackupId> holdArchived(
-            BackupScope scope, BackupService backups, ClusterView view)
+    /// Holds the newest backup if it leads to the current state. Returns empty if that backup has a
+    /// hold already: one release would otherwise end both, and the operator's hold may expire.
+    private Optional<BackupId> holdArchived(BackupScope scope, ClusterView view)
             throws IOException, InterruptedException {
         if (archived.isEmpty()) {
             return Optional.empty();
@@ -608,13 +611,31 @@ public final class InPlaceRun {
         }
         Backup base = chain.get().base();
         BackupId id = base.id();
-        if (!base.hold().permanent()) {
-            backups.hold(id.toString(), HOLD_REASON);
+        BackupHolds.Outcome hold =
+                new BackupHolds(scope).place(base.manifest(), HoldTerms.untilReleased(HOLD_REASON));
+        if (!hold.changed()) {
+            return Optional.empty();
         }
+        hold.missed().ifPresent(this::warn);
         progress.note(
                 "The current state (revision %d) can be restored from backup %s and the archive; that backup is held until you release it"
                         .formatted(chain.get().revision(), id));
         return Optional.of(id);
+    }
+
+    private BackupId backUpAndHold(BackupService backups) throws IOException, InterruptedException {
+        ReplacementOptions options = cluster.options();
+        var hold = new HoldRequest(Optional.empty(), HOLD_REASON, Optional.empty());
+        BackupService.Created created =
+                backups.create(options.caller(), options.timeouts().operation(), progress, hold);
+        created.missedHold().ifPresent(this::warn);
+        return created.backup().source().id();
+    }
+
+    private void warn(BackupHolds.Missed missed) {
+        progress.warning(
+                "%s; the next copy to that store adds the hold"
+                        .formatted(Text.printable(missed.problem())));
     }
 
     private BackupId backUp(BackupService backups, Installed installed)

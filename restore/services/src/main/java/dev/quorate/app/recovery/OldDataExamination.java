@@ -284,6 +284,7 @@ record OldDataExamination(
                             : SnapshotFileService.importInto(
                                             scope,
                                             old.file(),
+                                            SplitBrainService.HOLD_REASON,
                                             caller,
                                             SplitBrainService.LOCK_TIMEOUT,
                                             progress)

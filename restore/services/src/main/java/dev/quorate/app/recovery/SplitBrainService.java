@@ -2,10 +2,12 @@ package dev.quorate.app.recovery;
 
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.BackupHolds;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.HoldTerms;
 import dev.quorate.backup.catalog.RetentionHold.SplitBrain;
 import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.backup.store.StoreOpener;
@@ -24,6 +26,8 @@ import java.util.function.Function;
 public final class SplitBrainService {
     /// How long a backup or another examination may take.
     static final Duration LOCK_TIMEOUT = Duration.ofMinutes(10);
+
+    static final String HOLD_REASON = "the writes of a split brain";
 
     private final ClusterConnector connector;
     private final StoreOpener stores;
@@ -120,13 +124,11 @@ public final class SplitBrainService {
                         .splitBrain(backup.manifest(), scope.requireSigner())
                         .map(earlier -> earlier.and(writes))
                         .orElse(writes);
-        scope.repository()
-                .holds()
-                .hold(
-                        backup.manifest(),
-                        "the writes of a split brain",
-                        all,
-                        cluster.pki().signer());
+        // Status reports a secondary store that fails, and the next copy brings the hold.
+        var _ =
+                new BackupHolds(scope)
+                        .recordSplitBrain(
+                                backup.manifest(), all, HoldTerms.untilReleased(HOLD_REASON));
         ReturnedCopies.update(
                 cluster.state(),
                 known -> known.with(new ReturnedCopies.Saved(backup.id().toString(), all)));

@@ -1,5 +1,6 @@
 package dev.quorate.app.snapshot;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.ErrorCode;
@@ -9,12 +10,15 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupContents;
+import dev.quorate.app.backup.BackupHolds;
 import dev.quorate.app.backup.BackupInfo;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.backup.HistoryChoice;
 import dev.quorate.app.rescue.RescueService;
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.HoldTerms;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.AgeRecipients;
@@ -117,7 +121,10 @@ public final class SnapshotFileService {
     ///
     /// @param created false if the same content had been imported before
     public record Imported(
-            @JsonUnwrapped BackupInfo backup, boolean checksumVerified, boolean created) {}
+            @JsonUnwrapped BackupInfo backup,
+            boolean checksumVerified,
+            boolean created,
+            @JsonIgnore Optional<BackupHolds.Missed> missedHold) {}
 
     /// A temporary repository whose only backup is a file. Closing it deletes the repository.
     ///
@@ -158,12 +165,15 @@ public final class SnapshotFileService {
         }
     }
 
-    /// Adds a file to a cluster's repository and holds it. The cluster is not contacted.
+    /// Adds a file to a cluster's repository and holds it. The cluster is not contacted. An earlier
+    /// import of the same content keeps its hold.
     ///
+    /// @param reason the reason of a new hold; empty to name the file
     /// @param lockTimeout how long to wait for another backup operation
     public static Imported importInto(
             BackupScope scope,
             Path file,
+            String reason,
             Caller caller,
             Duration lockTimeout,
             ProgressListener progress)
@@ -185,7 +195,17 @@ public final class SnapshotFileService {
             var snapshot = ForeignSnapshot.open(file, temporary, transfer);
             requireComplete(file, snapshot.missingWrites());
             var draft = snapshot.draft(cluster.record().uid(), recipients, BuildVersion.read());
-            var earlier = earlierImport(scope, snapshot);
+            Catalog catalog = scope.catalog();
+            Optional<Backup> same =
+                    catalog.backups().stream()
+                            .filter(Backup::trusted)
+                            .filter(backup -> backup.lineage().equals(snapshot.lineage()))
+                            .findFirst();
+            Optional<Manifest> earlier =
+                    same.filter(backup -> backup.level().verified()).map(Backup::manifest);
+            if (earlier.isEmpty()) {
+                makeRoom(scope.repository(), catalog, snapshot, same);
+            }
             var manifest =
                     earlier.isPresent()
                             ? earlier.get()
@@ -195,31 +215,32 @@ public final class SnapshotFileService {
                                             draft,
                                             signer,
                                             new Context(lock::check, cluster.clock(), transfer));
-            scope.repository()
-                    .holds()
-                    .hold(manifest, "imported from " + draft.source().name(), signer);
+            String ofNewHold = reason.isEmpty() ? "imported from " + draft.source().name() : reason;
+            // The backup that replaces a corrupt one has another ID if the file has another time.
+            HoldTerms terms =
+                    same.flatMap(backup -> backup.hold().terms())
+                            .orElse(HoldTerms.untilReleased(ofNewHold));
+            BackupHolds.Outcome held = new BackupHolds(scope).place(manifest, terms);
+            if (same.isPresent()) {
+                scope.repository().holds().removeIfBackupIsGone(same.get().manifest());
+            }
             var backup = new Backup(manifest, signer.verifyingKey(), Optional.empty(), true);
             return new Imported(
                     BackupInfo.of(backup, scope),
                     snapshot.report().trailerPresent(),
-                    earlier.isEmpty());
+                    earlier.isEmpty(),
+                    held.missed());
         }
     }
 
-    /// Returns an intact import of the same content. Deletes an interrupted or corrupt one, which
-    /// would block the upload.
-    private static Optional<Manifest> earlierImport(BackupScope scope, ForeignSnapshot snapshot)
+    /// Deletes an interrupted or corrupt import of the same content, which would block the upload.
+    private static void makeRoom(
+            BackupRepository repository,
+            Catalog catalog,
+            ForeignSnapshot snapshot,
+            Optional<Backup> corrupt)
             throws IOException {
-        var repository = scope.repository();
-        var catalog = repository.catalog();
         var own = catalog.backups().stream().filter(Backup::trusted).toList();
-        var same =
-                own.stream()
-                        .filter(backup -> backup.lineage().equals(snapshot.lineage()))
-                        .findFirst();
-        if (same.filter(backup -> backup.level().verified()).isPresent()) {
-            return same.map(Backup::manifest);
-        }
         if (own.stream()
                 .anyMatch(backup ->
                         backup.id().equals(snapshot.id())
@@ -231,16 +252,14 @@ public final class SnapshotFileService {
                             .with(snapshot.file().toString())
                             .comment("then run the same command again"));
         }
-        if (same.isPresent()) {
-            repository.holds().release(same.get().manifest());
-            repository.delete(same.get().manifest());
+        if (corrupt.isPresent()) {
+            repository.delete(corrupt.get().manifest());
         }
         repository.deleteOrphans(
                 catalog.orphans().stream()
                         .filter(orphan -> orphan.data().text().contains(snapshot.lineage().text()))
                         .toList(),
                 Instant.MAX);
-        return Optional.empty();
     }
 
     /// Imports a file into a temporary repository, so that it is restored with the same steps and
