@@ -16,6 +16,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /// Checks on the model that the kit of the first day does not restore old data after a move to
 /// another store.
@@ -24,6 +26,7 @@ class MovedStoreScenariosTest {
     private static final String LATEST = "restore plan --latest";
     private static final String MOVED = "have moved from";
     private static final String UNMARKED = "cannot record in";
+    private static final String CONDITION = "FormerStoreUnmarked";
 
     /// Gives the cluster a kit and a backup for it, and returns the copy that the operator saves.
     private static Path saveKit(Story story) throws Exception {
@@ -85,6 +88,7 @@ class MovedStoreScenariosTest {
             String old = backUp(story);
             StoreAddress next = store(story, "next");
             assertThat(move(story, next).err()).doesNotContain(UNMARKED);
+            assertThat(conditions(story)).doesNotContain(CONDITION);
             String newest = backUp(story);
             story.deployment.manager.loseState();
 
@@ -190,9 +194,10 @@ class MovedStoreScenariosTest {
             move(story, store(story, "second"));
             story.run("certs rotate-signing-key --wait").expect(0);
 
-            move(story, store(story, "third"));
+            assertThat(move(story, store(story, "third")).err()).doesNotContain(UNMARKED);
 
             withoutState(story, LATEST, kit).expectRefusal(6, MOVED);
+            assertThat(conditions(story)).doesNotContain(CONDITION);
         });
     }
 
@@ -417,7 +422,7 @@ class MovedStoreScenariosTest {
     }
 
     @Test
-    void statusWarnsUntilACurrentKitExists() throws IOException {
+    void statusWarnsUntilACurrentKitExistsAndTheOldStoreIsGivenUp() throws IOException {
         Story.play(story -> {
             move(story, store(story, "old"));
             saveKit(story);
@@ -431,12 +436,90 @@ class MovedStoreScenariosTest {
                             UNMARKED,
                             "quorate cluster apply -c prod --recovery-kit FILE");
             updateKit(story);
-            assertThat(conditions(story)).doesNotContain("KitOutdated", UNMARKED);
+            assertThat(conditions(story)).doesNotContain("KitOutdated").contains(CONDITION);
+
+            story.run("backup accept-loss --former-store file:///other")
+                    .expectRefusal(
+                            2, "--former-store file://" + story.deployment.root.resolve("old"));
+            runAdvice(story, "backup copy").expectRefusal(11, "backup accept-loss");
+            runAdvice(story, "backup accept-loss").expect(0);
+            backUp(story);
+            assertThat(conditions(story)).doesNotContain(CONDITION);
 
             story.run("certs rotate-signing-key --wait").expect(0);
             assertThat(conditions(story)).contains("KitOutdated", "the signing key is now");
             updateKit(story);
             assertThat(conditions(story)).doesNotContain("KitOutdated");
+        });
+    }
+
+    /// Runs a command as the advice of the condition has printed it.
+    private static CommandRun runAdvice(Story story, String command) throws Exception {
+        Matcher advice =
+                Pattern.compile("quorate (%s [^\"#]*)".formatted(command))
+                        .matcher(conditions(story));
+        assertThat(advice.find()).isTrue();
+        return story.day.run(List.of(advice.group(1).strip().split(" ")));
+    }
+
+    /// Moves the backups while the first store is unmounted, updates the kit, and mounts the store.
+    private static StoreAddress moveWithoutMark(Story story) throws Exception {
+        Path unmounted = story.deployment.root.resolve("unmounted");
+        Files.move(story.deployment.store(), unmounted);
+        StoreAddress next = store(story, "next");
+        move(story, next);
+        updateKit(story);
+        backUp(story);
+        mountPrimary(story);
+        assertThat(conditions(story)).contains(CONDITION);
+        return next;
+    }
+
+    @Test
+    void operatorMarksTheOldStoreWithThePrintedCommand() throws IOException {
+        Story.play(story -> {
+            Path kit = saveKit(story);
+            StoreAddress next = moveWithoutMark(story);
+            story.run("backup copy --mark-moved --store " + next)
+                    .expectRefusal(2, "is the current");
+
+            runAdvice(story, "backup copy").expect(0);
+
+            assertThat(conditions(story)).doesNotContain(CONDITION);
+            withoutState(story, LATEST, kit).expectRefusal(6, MOVED);
+        });
+    }
+
+    @Test
+    void copyOfTheOlderBackupsMarksTheirStore() throws IOException {
+        Story.play(story -> {
+            Path kit = saveKit(story);
+            StoreAddress next = moveWithoutMark(story);
+
+            story.run("backup copy --store %s --to %s".formatted(firstStore(story), next))
+                    .expect(0);
+
+            assertThat(conditions(story)).doesNotContain(CONDITION);
+            withoutState(story, LATEST, kit).expectRefusal(6, MOVED);
+        });
+    }
+
+    @Test
+    void damagedMarkAndDamagedRecordAreNotTakenForGoodNews() throws IOException {
+        Story.play(story -> {
+            Path kit = saveKit(story);
+            move(story, store(story, "next"));
+            Path mark = story.deployment.store().resolve("prod/claim.json");
+            Files.delete(mark);
+            Files.writeString(mark, "{");
+            Files.writeString(
+                    story.deployment.home().resolve("clusters/prod/records/former-stores.json"),
+                    "{");
+
+            withoutState(story, LATEST, kit)
+                    .expectRefusal(6, "cannot tell whether", "--store " + firstStore(story));
+            withoutState(story, LATEST + " --store " + firstStore(story), kit).expect(0);
+            assertThat(conditions(story)).contains(CONDITION, "former-stores.json is corrupt");
         });
     }
 }

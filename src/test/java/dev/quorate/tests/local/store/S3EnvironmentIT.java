@@ -418,6 +418,31 @@ class S3EnvironmentIT {
     }
 
     @Test
+    void endpointOfTheNewStoreDoesNotMarkAFormerBucketOfTheSameName(@TempDir Path work)
+            throws Exception {
+        String variables = KEYS + "AWS_ENDPOINT_URL=" + server.endpoint();
+        String kit = " --recovery-kit " + work.resolve("dev.kit");
+        run(
+                        variables,
+                        "cluster create dev --local 1 --yes --s3-path-style --store"
+                                + " s3://backups/moved"
+                                + kit)
+                .expect(0);
+        // What a move from AWS leaves: an address without an endpoint.
+        Files.writeString(
+                quorate.stateRoot().resolve("clusters/dev/records/former-stores.json"),
+                """
+                {"format": 1, "stores": [
+                  {"settings": {"store": "s3://backups/moved", "s3-path-style": "true"}, "marked": false}]}
+                """);
+
+        assertThat(run(variables, "backup now -c dev").err()).contains("leads to the new store");
+
+        assertThat(run(variables, "cluster status -c dev -o json").out())
+                .contains("FormerStoreUnmarked");
+    }
+
+    @Test
     void connectsToEtcdWithoutProxy() throws Exception {
         var port = dead.substring(dead.indexOf(':') + 1);
         var properties =

@@ -1,17 +1,20 @@
 package dev.quorate.backup.catalog;
 
+import dev.quorate.Problem;
 import dev.quorate.backup.catalog.Catalog.Orphan;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.catalog.RepositoryLayout.BackupObject;
 import dev.quorate.backup.format.ConcurrentReads;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignatureStatus;
+import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.VerifyingKey;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -320,7 +323,36 @@ public final class CatalogReader {
                 }
             }
         }
-        return read.values().stream().flatMap(Optional::stream).toList();
+        var found = new ArrayList<VerificationRecord>();
+        for (var entry : read.entrySet()) {
+            if (entry.getValue().isPresent()) {
+                found.add(entry.getValue().get());
+            } else {
+                assumedCorruption(entry.getKey(), manifest).ifPresent(found::add);
+            }
+        }
+        return found;
+    }
+
+    /// Takes a damaged or unread record whose name reports corruption at its word. As with a hold,
+    /// only a valid signature of another key shows that it is not the cluster's.
+    private Optional<VerificationRecord> assumedCorruption(StoredObject listed, Manifest manifest)
+            throws IOException {
+        Optional<Instant> at = VerificationRecordNames.timeOfCorruption(listed);
+        if (at.isEmpty() || documents.hasValidSignature(listed.key())) {
+            return Optional.empty();
+        }
+        var problem =
+                new Problem("the unusable record %s reports corruption".formatted(listed.key()));
+        return Optional.of(
+                new VerificationRecord(
+                        manifest.id(),
+                        manifest.lineage(),
+                        manifest.stored(),
+                        VerificationLevel.CORRUPT,
+                        Optional.of(problem),
+                        "",
+                        at.get()));
     }
 
     /// Accepts a record only if the backup's owner signed it and it refers to the same stored

@@ -88,6 +88,16 @@ public record DocumentScan(
         return Optional.of(document.content());
     }
 
+    /// Returns whether a document is as some key has signed it. An unusable one is then a forgery
+    /// or a copy, and not a damaged record of the cluster.
+    public boolean hasValidSignature(ObjectKey key) throws IOException {
+        try {
+            return SignedJson.read(store, key).signatureStatus() instanceof SignatureStatus.Signed;
+        } catch (NoSuchFileException | DocumentException | UnreadableException _) {
+            return false;
+        }
+    }
+
     boolean revokes(SignatureStatus signature) {
         return trusted.filter(signature::isRevokedBy).isPresent();
     }

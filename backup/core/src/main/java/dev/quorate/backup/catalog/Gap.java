@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.format.Versioned;
+import dev.quorate.backup.store.ObjectKey;
 
 import java.time.Instant;
 import java.util.Optional;
@@ -83,6 +84,12 @@ public record Gap(
             LineageId lineage, long first, long last, long differing, Instant now) {
         String reason = "the archive differs from a snapshot at revision " + differing;
         return new Gap(lineage, first, last, Kind.MISMATCH, reason, now);
+    }
+
+    /// Returns the worst that a record of these revisions can have said. It is never stored.
+    public static Gap ofUnusableRecord(ObjectKey key, LineageId lineage, long first, long last) {
+        String reason = "the unusable record %s may report a mismatch".formatted(key);
+        return new Gap(lineage, first, last, Kind.MISMATCH, reason, Instant.EPOCH);
     }
 
     public Gap asAccepted(Instant now) {

@@ -1,8 +1,10 @@
 package dev.quorate.backup.catalog;
 
+import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.store.StoredObject;
 
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -62,6 +64,14 @@ final class VerificationRecordNames {
     /// Returns the listed [Suspicion.Acceptance], which is in the same folder.
     Optional<StoredObject> acceptance() {
         return acceptance;
+    }
+
+    /// Returns the time in a name that reports corruption, and empty for any other name.
+    static Optional<Instant> timeOfCorruption(StoredObject record) {
+        if (!name(record).startsWith(VerificationLevel.CORRUPT.text() + "-")) {
+            return Optional.empty();
+        }
+        return BackupId.parseStamp(time(record).replace(".json", ""));
     }
 
     private static String name(StoredObject record) {

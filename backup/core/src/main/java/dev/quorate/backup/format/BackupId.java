@@ -61,6 +61,11 @@ public record BackupId(Instant takenAt, long revision) implements Comparable<Bac
         return STAMP.format(time);
     }
 
+    /// Parses the result of [#stamp]. Returns empty if the text is not valid.
+    public static Optional<Instant> parseStamp(String text) {
+        return of(text, "0").map(BackupId::takenAt);
+    }
+
     /// Returns `REVISION-TIME`. The revision has 20 digits, so that listings sort by revision.
     public String folder() {
         return "%020d-%s".formatted(revision, stamp(takenAt));

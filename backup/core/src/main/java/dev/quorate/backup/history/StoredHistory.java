@@ -1,8 +1,12 @@
 package dev.quorate.backup.history;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.backup.catalog.AuthChange;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Manifest;
@@ -15,6 +19,7 @@ import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.certs.VerifyingKey;
 
 import java.io.IOException;
@@ -47,13 +52,14 @@ public record StoredHistory(Catalog backups, LogCatalog log, Lineages lineages) 
         return backups.unread().and(log.unread()).and(lineages.unread());
     }
 
-    /// Fails if an unread record could change which lineage is the cluster's. Only the lineage
-    /// records tell the cluster's history from that of a clone or an emptied member.
+    /// Fails if an unread or damaged record could change which lineage is the cluster's. Only the
+    /// lineage records tell the cluster's history from that of a clone or an emptied member.
     ///
     /// @param result what fails without them, such as `cannot prune`
     /// @throws dev.quorate.OperatorException if there are snapshots of several lineages, and the
     ///   store did not return the record of one, or a choice
     public void requireKnownLineages(String result) {
+        requireIntactLineages(result);
         var unread = lineages.unread();
         if (!unread.any()) {
             return;
@@ -70,6 +76,45 @@ public record StoredHistory(Catalog backups, LogCatalog log, Lineages lineages) 
                         .anyMatch(key -> used.contains(key) || layout.isChoice(key))) {
             throw unread.error(result);
         }
+    }
+
+    /// Damage lasts, so it counts only among lineages with one cluster ID, which is what a fork and
+    /// a rollback leave.
+    private void requireIntactLineages(String result) {
+        if (lineages.untrusted().isEmpty()) {
+            return;
+        }
+        var layout = new RepositoryLayout(backups.cluster());
+        List<LineageId> used =
+                evidence().snapshots().stream().map(Manifest::lineage).distinct().toList();
+        List<ObjectKey> ofRivals =
+                used.stream()
+                        .filter(lineage -> hasRival(lineage, used))
+                        .map(layout::lineage)
+                        .toList();
+        for (Unreadable record : lineages.untrusted()) {
+            if (ofRivals.contains(record.object())
+                    || (!ofRivals.isEmpty() && layout.isChoice(record.object()))) {
+                throw ErrorCode.STORE_DOCUMENT_DAMAGED.error(
+                        "%s: the backups may have forked, and the record %s is unusable: %s"
+                                .formatted(result, record.object(), record.reason()),
+                        Subcommand.BACKUP_LIST
+                                .on(backups.cluster())
+                                .comment(
+                                        "a restore can name its point with --to-revision LINEAGE@R")
+                                .or(Remedy.check("replace the record from a copy of the store"))
+                                .or(
+                                        Remedy.check(
+                                                "delete it, if the newest backup is of the right"
+                                                        + " history")));
+            }
+        }
+    }
+
+    private static boolean hasRival(LineageId lineage, List<LineageId> all) {
+        return all.stream()
+                .filter(other -> !other.equals(lineage) && !other.imported())
+                .anyMatch(other -> other.clusterId().equals(lineage.clusterId()));
     }
 
     public ArchiveEvidence evidence() {

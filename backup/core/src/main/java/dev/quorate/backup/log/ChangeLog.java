@@ -191,9 +191,15 @@ public final class ChangeLog {
                     });
         }
         var matches = matches(records, unusable::add);
-        List<AuthChange> authChanges =
-                withAuthChanges ? authChanges(records, unusable::add) : List.of();
-        var gaps = gaps(records, unusable::add);
+        var unusableRecords = new UnusableRecords.Collector();
+        Consumer<Unusable> ofRecord =
+                object -> {
+                    unusable.add(object);
+                    unusableRecords.add(object.key());
+                };
+        List<AuthChange> authChanges = withAuthChanges ? authChanges(records, ofRecord) : List.of();
+        var gaps = gaps(records, ofRecord);
+        records.unread().keys().stream().sorted().forEach(unusableRecords::add);
         records.save();
         return new LogCatalog(
                 layout.cluster(),
@@ -202,6 +208,7 @@ public final class ChangeLog {
                 unusable.list(),
                 matches,
                 authChanges,
+                unusableRecords.result(new DocumentScan(store, records, Optional.of(trusted))),
                 false,
                 records.unread());
     }

@@ -32,6 +32,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /// Lists the segments and gaps of a cluster's archive. It is built from the store alone.
 ///
@@ -40,6 +41,7 @@ import java.util.stream.LongStream;
 /// @param unusable corrupt, untrusted or misplaced objects; see [UnusableObjects]
 /// @param matches the snapshots that archivers have found equal to their changes
 /// @param authChanges the changes of users or roles that archivers have seen before any snapshot
+/// @param unusableRecords what the unusable and unread records may have said
 /// @param mismatchAllowed whether the operator accepts changes that a snapshot has contradicted
 /// @param unread the objects that the store did not return
 public record LogCatalog(
@@ -49,6 +51,7 @@ public record LogCatalog(
         List<Unusable> unusable,
         List<ArchiveMatch> matches,
         List<AuthChange> authChanges,
+        UnusableRecords unusableRecords,
         boolean mismatchAllowed,
         UnreadObjects unread) {
     private static final Comparator<Entry> ORDER =
@@ -107,7 +110,16 @@ public record LogCatalog(
             List<ArchiveMatch> matches,
             boolean mismatchAllowed,
             UnreadObjects unread) {
-        this(cluster, segments, gaps, unusable, matches, List.of(), mismatchAllowed, unread);
+        this(
+                cluster,
+                segments,
+                gaps,
+                unusable,
+                matches,
+                List.of(),
+                UnusableRecords.NONE,
+                mismatchAllowed,
+                unread);
     }
 
     public LogCatalog withSegments(Collection<Entry> others) {
@@ -118,18 +130,35 @@ public record LogCatalog(
                 unusable,
                 matches,
                 authChanges,
+                unusableRecords,
                 mismatchAllowed,
                 unread);
     }
 
     public LogCatalog withAuthChanges(List<AuthChange> others) {
         return new LogCatalog(
-                cluster, segments, gaps, unusable, matches, others, mismatchAllowed, unread);
+                cluster,
+                segments,
+                gaps,
+                unusable,
+                matches,
+                others,
+                unusableRecords,
+                mismatchAllowed,
+                unread);
     }
 
     public LogCatalog withMismatchAllowed(boolean allowed) {
         return new LogCatalog(
-                cluster, segments, gaps, unusable, matches, authChanges, allowed, unread);
+                cluster,
+                segments,
+                gaps,
+                unusable,
+                matches,
+                authChanges,
+                unusableRecords,
+                allowed,
+                unread);
     }
 
     /// Returns the segments of a lineage, sorted by revision.
@@ -277,8 +306,9 @@ public record LogCatalog(
     }
 
     /// Returns the first recorded mismatch that has any of the revisions `from` to `to`, inclusive.
+    /// An unusable gap record counts as one. It has no effect if its revisions were never archived.
     public Optional<Gap> mismatch(LineageId lineage, long from, long to) {
-        return gaps.stream()
+        return Stream.concat(gaps.stream(), unusableRecords.mismatches().stream())
                 .filter(gap -> gap.mismatch() && gap.overlaps(lineage, from, to))
                 .findFirst();
     }

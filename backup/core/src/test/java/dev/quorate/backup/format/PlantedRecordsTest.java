@@ -10,15 +10,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.VerificationRecord;
+import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.segment.StoredCluster;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.FaultyObjectStore;
 import dev.quorate.backup.repository.GoldenBackup;
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.spec.value.Incarnation;
 
@@ -42,6 +46,8 @@ import java.util.Optional;
 /// tampers with cluster and lineage manifests, holds and verification records.
 class PlantedRecordsTest {
     private static final SigningKey UNTRUSTED_KEY = SigningKey.create();
+
+    private static final RepositoryLayout LAYOUT = new RepositoryLayout(GoldenBackup.CLUSTER);
 
     @TempDir private Path root;
     private StoredCluster stored;
@@ -287,6 +293,39 @@ class PlantedRecordsTest {
 
         assertThat(level(newest)).isEqualTo(VerificationLevel.CORRUPT);
         assertThat(stored.selected()).contains(good.id());
+    }
+
+    @Test
+    void damagedRecordOfCorruptionCountsUntilALaterVerification() throws Exception {
+        stored.backups.record(verification(VerificationLevel.CORRUPT, 5), UNTRUSTED_KEY);
+        assertThat(level(newest)).isEqualTo(VerificationLevel.STRUCTURE);
+        VerificationRecord corrupt = verification(VerificationLevel.CORRUPT, 10);
+        stored.backups.record(corrupt, stored.key);
+
+        damage(LAYOUT.verification(corrupt));
+
+        assertThat(stored.selected()).contains(good.id());
+        stored.backups.record(verification(VerificationLevel.STRUCTURE, 20), stored.key);
+        assertThat(stored.selected()).contains(newest.id());
+    }
+
+    @Test
+    void damagedGapRecordCountsAsAMismatch() throws Exception {
+        long first = good.revision() + 1;
+        Gap mismatch = Gap.ofMismatch(StoredCluster.LINEAGE, first, first + 1, first + 1, NOON);
+        stored.log.record(mismatch, UNTRUSTED_KEY);
+        assertThat(stored.log.catalog().mismatch(StoredCluster.LINEAGE, first, first)).isEmpty();
+
+        damage(LAYOUT.gap(mismatch));
+
+        LogCatalog log = stored.log.catalog();
+        assertThat(log.reach(good, log.runs().getFirst())).isEqualTo(good.revision());
+        assertThat(log.withMismatchAllowed(true).reach(good, log.runs().getFirst()))
+                .isGreaterThan(first);
+    }
+
+    private void damage(ObjectKey key) throws IOException {
+        replace(root.resolve("store").resolve(key.text()), new byte[] {'{'});
     }
 
     @Test

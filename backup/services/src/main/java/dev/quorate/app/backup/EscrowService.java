@@ -1,13 +1,17 @@
 package dev.quorate.app.backup;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
+import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
+import dev.quorate.app.Caller;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.kit.KitRecord;
 import dev.quorate.backup.repository.Escrow;
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.manager.claim.ClaimState;
 import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.control.Cluster;
@@ -16,6 +20,7 @@ import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.directory.FormerStores;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -71,8 +76,7 @@ public final class EscrowService {
             }
             for (StoredClusterState state : all) {
                 claimHostsIf(state, spec -> ClaimService.hostsAreDue(state, spec));
-                markFormerStores(state, /* regularRun= */ false)
-                        .forEach(problem -> progress.warning(Text.printable(problem.text())));
+                warnOfUnmarked(state, markFormerStores(state, /* regularRun= */ false), progress);
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
@@ -93,6 +97,18 @@ public final class EscrowService {
                         .comment("uploads it; the daemon also retries"));
     }
 
+    private void warnOfUnmarked(
+            StoredClusterState state, List<Problem> problems, ProgressListener progress)
+            throws IOException {
+        if (problems.isEmpty()) {
+            return;
+        }
+        problems.forEach(problem -> progress.warning(Text.printable(problem.text())));
+        for (FormerStores.Entry former : state.formerStores().unmarked(directory.spec(state))) {
+            progress.next(former.remedy(state.name()));
+        }
+    }
+
     /// Records in the cluster's former stores that the backups have moved. The daemon and `backup
     /// now` repeat this until it has worked, because older copies of a kit remain.
     ///
@@ -106,18 +122,18 @@ public final class EscrowService {
         var problems = new ArrayList<Problem>();
         try {
             ClusterSpec spec = directory.spec(state);
-            List<FormerStores.Entry> unmarked = state.formerStores().unmarked(spec);
-            if (unmarked.isEmpty() || !mayPublish(state, spec)) {
+            List<FormerStores.Entry> due = state.formerStores().due(spec);
+            if (due.isEmpty() || !mayPublish(state, spec)) {
                 return problems;
             }
             // A store may be gone for good. It delays other commands only while the kit names it.
             boolean kitOutdated = KitRecord.findOutdated(state, spec).isPresent();
             List<StoreAddress> failedBefore = state.formerStores().failed();
-            for (FormerStores.Entry former : unmarked) {
+            for (FormerStores.Entry former : due) {
                 if (former.failure().isEmpty()
                         || kitOutdated
                         || (regularRun && retryIsDue(former))) {
-                    mark(state, former).ifPresent(problems::add);
+                    mark(state, former, reachAs(former, spec)).ifPresent(problems::add);
                 }
             }
             // The escrow lists the failed stores.
@@ -135,25 +151,132 @@ public final class EscrowService {
         return Duration.between(last, connector.clock().instant()).abs().compareTo(MARK_RETRY) >= 0;
     }
 
-    private Optional<Problem> mark(StoredClusterState state, FormerStores.Entry former)
+    /// A former store that is now the secondary may have been given its own profile.
+    private static StoreAddress reachAs(FormerStores.Entry former, ClusterSpec spec) {
+        return spec.backup().secondary().filter(former::isAt).orElse(former.address());
+    }
+
+    private Optional<Problem> mark(
+            StoredClusterState state, FormerStores.Entry former, StoreAddress address)
             throws IOException, InterruptedException {
-        Optional<Problem> failure;
+        Optional<Problem> cause;
         try (Cluster cluster = connector.open(directory, state)) {
-            failure =
-                    claims.markAsMoved(cluster, former.address())
-                            .map(cause ->
-                                    new Problem(
-                                            "cannot record in %s that the backups of cluster \"%s\" have moved, so an earlier recovery kit may restore old data: %s"
-                                                    .formatted(
-                                                            former.address(),
-                                                            state.name(),
-                                                            cause)));
+            if (leadsToPrimary(cluster, address)) {
+                cause =
+                        Optional.of(
+                                new Problem("this environment's endpoint leads to the new store"));
+            } else {
+                cause = claims.markAsMoved(cluster, address);
+            }
         }
+        Optional<Problem> failure = cause.map(why -> unmarked(state, address, why));
         boolean repeated = failure.isPresent() && failure.equals(former.failure());
         if (!repeated || retryIsDue(former)) {
             state.formerStores().recordAttempt(former, failure, connector.clock().instant());
         }
-        return repeated ? Optional.empty() : failure;
+        return repeated || former.marked() ? Optional.empty() : failure;
+    }
+
+    /// An address without an endpoint takes that of the environment. After a move from AWS to a
+    /// bucket of the same name, the mark would succeed in the wrong store.
+    private static boolean leadsToPrimary(Cluster cluster, StoreAddress store) throws IOException {
+        return Stores.complete(store).id().equals(Stores.complete(cluster.backupStore()).id());
+    }
+
+    private static Problem unmarked(StoredClusterState state, StoreAddress store, Problem cause) {
+        return new Problem(
+                "cannot record in %s that the backups of cluster \"%s\" have moved, so an earlier recovery kit may restore old data: %s"
+                        .formatted(store.id(), state.name(), cause));
+    }
+
+    /// Marks a store for an operator who has its credentials. It need not be a known former store,
+    /// because a state without them may have replaced the one that has moved the backups.
+    ///
+    /// @throws OperatorException if the store is the primary one, or cannot be marked
+    public void markAsMoved(Cluster cluster, StoreAddress store)
+            throws IOException, InterruptedException {
+        if (leadsToPrimary(cluster, store)) {
+            throw ErrorCode.USAGE.error(
+                    "%s is the current backup store of cluster \"%s\""
+                            .formatted(store.id(), cluster.name()),
+                    Remedy.check(
+                            "name the store that the cluster has left with --store, and unset any"
+                                    + " variable for the new store's endpoint"));
+        }
+        new ClaimState(cluster.state()).requireCurrent();
+        Optional<FormerStores.Entry> former = findDue(cluster, store);
+        try {
+            claims.requireMarkedAsMoved(cluster, store);
+        } catch (OperatorException failed) {
+            Remedy gone =
+                    former.map(entry -> entry.declareGone(cluster.name())).orElse(Remedy.NONE);
+            throw failed.withProblem("cannot mark %s: %s".formatted(store.id(), failed.problem()))
+                    .withRemedy(failed.remedy().or(gone));
+        }
+        if (former.isPresent()) {
+            cluster.state()
+                    .formerStores()
+                    .recordAttempt(former.get(), Optional.empty(), connector.clock().instant());
+        }
+    }
+
+    /// Marks the source of a copy if it is a former store, while the command has its credentials.
+    ///
+    /// @return the problem, unless the previous attempt had the same one
+    public Optional<Problem> markIfFormer(Cluster cluster, StoreAddress store)
+            throws IOException, InterruptedException {
+        Optional<FormerStores.Entry> former = findDue(cluster, store);
+        if (former.isEmpty()
+                || leadsToPrimary(cluster, store)
+                || !mayPublish(cluster.state(), cluster.spec())) {
+            return Optional.empty();
+        }
+        return mark(cluster.state(), former.get(), store);
+    }
+
+    private static Optional<FormerStores.Entry> findDue(Cluster cluster, StoreAddress store)
+            throws IOException {
+        return cluster.state().formerStores().due(cluster.spec()).stream()
+                .filter(former -> Stores.complete(former.address()).id().equals(store.id()))
+                .findFirst();
+    }
+
+    /// Returns the unmarked former store with this [StoreAddress#id], or the only one with this
+    /// address.
+    ///
+    /// @throws OperatorException [ErrorCode#USAGE] if there is none
+    public StoreAddress findUnmarked(Cluster cluster, String name) throws IOException {
+        List<FormerStores.Entry> unmarked = cluster.state().formerStores().unmarked(cluster.spec());
+        List<StoreAddress> stores = unmarked.stream().map(FormerStores.Entry::address).toList();
+        List<StoreAddress> named =
+                stores.stream().filter(store -> store.id().equals(name)).toList();
+        if (named.isEmpty()) {
+            named = stores.stream().filter(store -> store.toString().equals(name)).toList();
+        }
+        if (named.size() == 1) {
+            return named.getFirst();
+        }
+        if (unmarked.isEmpty()) {
+            throw ErrorCode.USAGE.error(
+                    "cluster \"%s\" has no former store without a mark".formatted(cluster.name()),
+                    Subcommand.CLUSTER_STATUS.on(cluster.name()));
+        }
+        throw ErrorCode.USAGE.error(
+                "'%s' does not name one of the former stores without a mark"
+                        .formatted(Text.printable(name)),
+                unmarked.stream()
+                        .map(former -> former.declareGone(cluster.name()))
+                        .collect(Remedy.inOrder()));
+    }
+
+    /// Stops reporting and contacting a former store, and records who has decided that.
+    public void acceptGone(Cluster cluster, StoreAddress store, Caller caller) throws IOException {
+        cluster.state().formerStores().forget(store);
+        String text = "the former backup store %s has no mark".formatted(store.id());
+        cluster.state()
+                .append(
+                        ClusterEvent.of(
+                                cluster.clock().instant(), "accepted-loss", text, caller.user()));
     }
 
     private interface DueCheck {

@@ -68,11 +68,21 @@ public final class KitStore {
     ///
     /// @param address the kit's store, as this machine reaches it
     /// @param trusted the fingerprints that the operator has added to the kit's
-    /// @throws OperatorException if the backups have moved, or the store is unavailable
+    /// @throws OperatorException if the backups have or may have moved, or the store is unavailable
     public void requireCurrent(
             RecoveryKit kit, StoreAddress address, List<String> trusted, NoticeListener notices)
             throws IOException {
-        Optional<Settings> settings = read(kit, address, trusted, notices);
+        Reading read = read(kit, address, trusted);
+        Remedy thisStore = Remedy.repeat().withAll(address.asOf(Optional.empty()).arguments());
+        if (read.unreadable() && !read.keyReplaced()) {
+            throw ErrorCode.STORE_MOVED.error(
+                    doubt(address), thisStore.comment("if the backups have not moved"));
+        }
+        if (read.unreadable()) {
+            // The command explains the new key, which has signed the settings.
+            notices.warning(doubt(address));
+        }
+        Optional<Settings> settings = read.settings();
         if (settings.isEmpty()) {
             return;
         }
@@ -84,10 +94,7 @@ public final class KitStore {
             }
             newest = promoted.get();
         }
-        Remedy oldStore =
-                Remedy.repeat()
-                        .withAll(address.asOf(Optional.empty()).arguments())
-                        .comment("for the older data, if the new store is lost");
+        Remedy oldStore = thisStore.comment("for the older data, if the new store is lost");
         throw ErrorCode.STORE_MOVED.error(
                 "the recovery kit is outdated: " + describe(kit, address, newest),
                 newStore(newest).or(oldStore));
@@ -98,7 +105,11 @@ public final class KitStore {
     public void warnIfMoved(
             RecoveryKit kit, StoreAddress address, List<String> trusted, NoticeListener notices)
             throws IOException {
-        Optional<Settings> settings = read(kit, address, trusted, notices);
+        Reading read = read(kit, address, trusted);
+        if (read.unreadable()) {
+            notices.warning(doubt(address));
+        }
+        Optional<Settings> settings = read.settings();
         if (settings.isPresent() && settings.get().isMarked(address)) {
             notices.warning(describe(kit, address, settings.get().newest()));
         }
@@ -180,27 +191,33 @@ public final class KitStore {
                                 .orElse("the manager's state directory"));
     }
 
-    /// Returns empty if the store has no trusted settings.
-    private Optional<Settings> read(
-            RecoveryKit kit, StoreAddress address, List<String> trusted, NoticeListener notices)
+    private static String doubt(StoreAddress address) {
+        return "cannot tell whether the backups have moved: the newest settings in %s are missing, damaged or not trusted"
+                .formatted(address);
+    }
+
+    /// @param settings empty if the store has no trusted settings
+    /// @param unreadable whether newer settings, which may be a mark, are unusable
+    /// @param keyReplaced whether a successor of the trusted key explains that
+    private record Reading(Optional<Settings> settings, boolean unreadable, boolean keyReplaced) {}
+
+    private Reading read(RecoveryKit kit, StoreAddress address, List<String> trusted)
             throws IOException {
         try (BackupStore store = stores.open(address)) {
             var repository = BackupRepository.open(store, kit.cluster());
             Optional<VerifyingKey> key = trustedKey(repository, kit, trusted);
             if (key.isEmpty()) {
                 // The command itself refuses a store in which it trusts nothing.
-                return Optional.empty();
+                return new Reading(Optional.empty(), false, false);
             }
 
             // The kit has no UID, and the settings of any trusted manager count.
             SignedSettings signed = repository.claims(key.get(), "").settingsOfAnyCluster();
-            if (signed.unreadable()) {
-                notices.warning(
-                        "cannot tell whether the backups have moved: the newest settings in %s are missing, damaged or not trusted"
-                                .formatted(address));
-            }
+            boolean keyReplaced =
+                    signed.unreadable()
+                            && repository.successions().replacement(key.get()).isPresent();
             if (signed.newest().isEmpty()) {
-                return Optional.empty();
+                return new Reading(Optional.empty(), signed.unreadable(), keyReplaced);
             }
 
             BackupSettings newest = signed.newest().get().spec().backup();
@@ -209,7 +226,8 @@ public final class KitStore {
                             .clusterManifest(key.get())
                             .flatMap(manifest -> SpecReader.readPublished(manifest.spec()))
                             .map(ClusterSpec::backup);
-            return Optional.of(new Settings(newest, ofLastBackup.orElse(newest)));
+            var settings = new Settings(newest, ofLastBackup.orElse(newest));
+            return new Reading(Optional.of(settings), signed.unreadable(), keyReplaced);
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.quorate.cli.backup;
 
 import dev.quorate.Text;
+import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.inventory.AcceptanceService;
 import dev.quorate.app.recovery.SplitBrainService;
 import dev.quorate.backup.catalog.Backup;
@@ -13,8 +14,10 @@ import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.ConfirmOptions;
 import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +47,8 @@ import java.util.Optional;
         },
         footer = {
             "  quorate backup accept-loss -c prod",
-            "  quorate backup accept-loss -c prod --backup 20260302T101500.000Z-4711"
+            "  quorate backup accept-loss -c prod --backup 20260302T101500.000Z-4711",
+            "  quorate backup accept-loss -c prod --former-store s3://old-backups"
         })
 public final class BackupAcceptLossCommand extends BaseCommand {
     private static final String EFFECT =
@@ -66,12 +70,23 @@ public final class BackupAcceptLossCommand extends BaseCommand {
     private Optional<String> backup = Optional.empty();
 
     @Option(
+            names = "--former-store",
+            paramLabel = "ADDRESS",
+            converter = StoreOptions.PlainPath.class,
+            description =
+                    "Accept that this former store is gone, or that no recovery kit names it. Ends"
+                            + " FormerStoreUnmarked.")
+    private Optional<String> formerStore = Optional.empty();
+
+    @Option(
             names = "--confirm",
             paramLabel = "NAME",
             description = "Cluster name, to confirm giving up a history that the cluster has lost.")
     private @Nullable String confirmedName;
 
     private record KeyCountResult(boolean dryRun, String backup, long keys, boolean accepted) {}
+
+    private record FormerStoreResult(boolean dryRun, String formerStore) {}
 
     private record Result(
             boolean dryRun,
@@ -84,13 +99,35 @@ public final class BackupAcceptLossCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         try (var cluster = clusters().open(option.required())) {
-            if (backup.isPresent()) {
+            if (formerStore.isPresent()) {
+                givenOptions()
+                        .refuse("cannot be used with --former-store", "--backup", "--confirm");
+                acceptGone(cluster, formerStore.get());
+            } else if (backup.isPresent()) {
                 acceptKeyCount(cluster, backup.get());
             } else {
                 acceptLosses(cluster);
             }
             return ExitCode.DONE;
         }
+    }
+
+    private void acceptGone(Cluster cluster, String name) throws IOException {
+        var terminal = terminal();
+        EscrowService service = services().escrows(cluster.managerState());
+        StoreAddress store = service.findUnmarked(cluster, name);
+        terminal.note(
+                "The former store %s has no mark. If it still has backups, an earlier copy of the recovery kit restores old data from it."
+                        .formatted(store.id()));
+        if (!confirm.dryRun) {
+            terminal.confirm(confirm, "Stop reporting this store");
+            service.acceptGone(cluster, store, caller());
+        }
+        String text = confirm.dryRun ? "Nothing was changed." : "The store is no longer reported.";
+        terminal.print(
+                new FormerStoreResult(confirm.dryRun, store.id()),
+                output.format,
+                _ -> terminal.data(text));
     }
 
     private void acceptKeyCount(Cluster cluster, String id)

@@ -36,7 +36,8 @@ import java.util.Optional;
         },
         footer = {
             "  quorate backup copy -c prod --to file:///mnt/offsite",
-            "  quorate backup copy -c prod --to s3://etcd-dr --to-s3-profile dr"
+            "  quorate backup copy -c prod --to s3://etcd-dr --to-s3-profile dr",
+            "  quorate backup copy -c prod --mark-moved --store s3://old --s3-profile old"
         })
 public final class BackupCopyCommand extends RepositoryCommand {
     @Option(
@@ -83,6 +84,13 @@ public final class BackupCopyCommand extends RepositoryCommand {
             description = "Blob service for --to.")
     private @Nullable String azureEndpoint;
 
+    @Option(
+            names = "--mark-moved",
+            description =
+                    "Only record in the former store that --store names that the backups have"
+                            + " moved. An earlier recovery kit then refuses that store.")
+    private boolean markMoved;
+
     @Mixin private NoEncryptionOption noEncryption;
 
     @Mixin YesOption yes;
@@ -90,6 +98,9 @@ public final class BackupCopyCommand extends RepositoryCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var target = target();
+        if (markMoved) {
+            return markAsMoved();
+        }
         try (var scope = openTrusted()) {
             var service = services().copies(scope);
             if (noEncryption.isGiven()) {
@@ -103,6 +114,12 @@ public final class BackupCopyCommand extends RepositoryCommand {
                 services().inventory(scope.cluster().get()).refresh(target.get(), terminal());
             }
             terminal().print(copied, output.format, this::print);
+            if (scope.cluster().isPresent()) {
+                services()
+                        .escrows(scope.managerState())
+                        .markIfFormer(scope.cluster().get(), scope.address())
+                        .ifPresent(problem -> terminal().warning(Text.printable(problem.text())));
+            }
             copied.problems().forEach(terminal()::warning);
             if (!copied.problems().isEmpty()) {
                 suggest(Subcommand.BACKUP_VERIFY.on(scope.name()).with("--all"));
@@ -124,6 +141,30 @@ public final class BackupCopyCommand extends RepositoryCommand {
             return copied.problems().isEmpty() && copied.unencrypted() == 0
                     ? ExitCode.DONE
                     : ExitCode.WARNINGS;
+        }
+    }
+
+    private record Marked(String store, String movedTo) {}
+
+    private int markAsMoved() throws IOException, InterruptedException {
+        givenOptions()
+                .refuse(
+                        "cannot be used with --mark-moved",
+                        "--to",
+                        "--trust",
+                        "--recovery-kit",
+                        EncryptionGate.OPTION);
+        StoreAddress former =
+                store.addressForWriting(spec.commandLine())
+                        .orElseThrow(() -> usageError("--mark-moved requires --store"));
+        try (var cluster = clusters().open(option.required())) {
+            services().escrows(cluster.managerState()).markAsMoved(cluster, former);
+            var marked = new Marked(former.id(), cluster.backupStore().id());
+            String text =
+                    "Marked %s: the backups have moved to %s"
+                            .formatted(marked.store(), marked.movedTo());
+            terminal().print(marked, output.format, _ -> terminal().data(text));
+            return ExitCode.DONE;
         }
     }
 

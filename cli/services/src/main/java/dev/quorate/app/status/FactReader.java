@@ -46,6 +46,7 @@ import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.directory.FormerStores;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.drill.RestoreReadiness;
 
@@ -134,6 +135,7 @@ public record FactReader(
                         escrow(spec),
                         V2Keys.current(state),
                         outdatedKit(spec),
+                        formerStores(spec),
                         cleanups()),
                 history(spec, probe.view()),
                 manager(spec, probe.view()),
@@ -304,20 +306,17 @@ public record FactReader(
 
     private Optional<ClusterFacts.OutdatedKit> outdatedKit(ClusterSpec spec) {
         try {
-            Optional<KitRecord.Outdated> kit = KitRecord.findOutdated(state, spec);
-            if (kit.isEmpty()) {
-                return Optional.empty();
-            }
-            List<Problem> unmarked =
-                    state.formerStores().unmarked(spec).stream()
-                            .flatMap(former -> former.failure().stream())
-                            .toList();
-            return Optional.of(
-                    new ClusterFacts.OutdatedKit(kit.get().reason(), unmarked, kit.get().remedy()));
+            return KitRecord.findOutdated(state, spec)
+                    .map(kit -> new ClusterFacts.OutdatedKit(kit.reason(), kit.remedy()));
         } catch (IOException | UncheckedIOException | OperatorException _) {
             // A key is being replaced or belongs to another user, or a shared state is down.
             return Optional.empty();
         }
+    }
+
+    private ClusterFacts.FormerStoreFacts formerStores(ClusterSpec spec) throws IOException {
+        FormerStores former = state.formerStores();
+        return new ClusterFacts.FormerStoreFacts(former.unmarked(spec), former.corruptRecord());
     }
 
     private ClusterFacts.HistoryFacts history(ClusterSpec spec, ClusterView view)

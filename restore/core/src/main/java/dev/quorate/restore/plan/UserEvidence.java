@@ -6,6 +6,7 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.Manifest.Auth;
 import dev.quorate.backup.log.LogCatalog.Entry;
+import dev.quorate.backup.log.UnusableRecords.UserChange;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -18,7 +19,7 @@ import java.util.Optional;
 ///
 /// Snapshots, segments and [AuthChange] records have etcd's auth revision, so a change lies between
 /// two such sightings. The snapshot's users are those of the target if they were seen on both sides
-/// of it.
+/// of it. An unusable record counts as a change at the time in its name.
 ///
 /// A revision lasts until the next one, and has the users of its last moment. That makes the last
 /// revision the same target as `--latest`, and the one before a deletion the same as
@@ -48,7 +49,11 @@ record UserEvidence(
             Optional<String> newer = newerThanTarget(sightings);
             return new RestoredUsers(newer, newer.isPresent(), notes());
         }
-        return new RestoredUsers(olderThanTarget(sightings), false, notes());
+        Optional<String> older = olderThanTarget(sightings);
+        if (older.isEmpty()) {
+            older = olderByUnusableRecord(sightings);
+        }
+        return new RestoredUsers(older, false, notes());
     }
 
     private Manifest base() {
@@ -117,12 +122,7 @@ record UserEvidence(
         if (changed.isEmpty()) {
             return Optional.empty();
         }
-        Instant end = endOfTarget();
-        boolean seenAfter =
-                sightings.stream()
-                        .filter(seen -> seen.auth().equals(base().auth()))
-                        .anyMatch(seen -> !seen.notBefore().isBefore(end));
-        if (seenAfter) {
+        if (unchangedUntil(endOfTarget(), sightings)) {
             return Optional.empty();
         }
         boolean certain = isBeforeTarget(changed.get());
@@ -136,6 +136,31 @@ record UserEvidence(
             loss += "; authentication is off in the restored data";
         }
         return Optional.of(loss);
+    }
+
+    private Optional<String> olderByUnusableRecord(List<Sighting> sightings) throws IOException {
+        Optional<UserChange> change =
+                catalog.log().unusableRecords().userChanges().stream()
+                        .filter(record -> record.lineage().equals(chain.lineage()))
+                        .filter(record -> record.revision() >= base().revision())
+                        .filter(record -> !unchangedUntil(record.seenAt(), sightings))
+                        .min(Comparator.comparing(UserChange::seenAt));
+        if (change.isEmpty() || unchangedUntil(endOfTarget(), sightings)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "users and roles may be older than the target: they are restored as of %s, and the record of a change by %s is unusable (%s)"
+                        .formatted(
+                                Text.time(base().takenAt()),
+                                Text.time(change.get().seenAt()),
+                                change.get().key()));
+    }
+
+    /// Returns whether the cluster still had the snapshot's users at a time.
+    private boolean unchangedUntil(Instant time, List<Sighting> sightings) {
+        return sightings.stream()
+                .filter(seen -> seen.auth().equals(base().auth()))
+                .anyMatch(seen -> !seen.notBefore().isBefore(time));
     }
 
     private boolean isEnabledLater(Sighting seen) {

@@ -9,6 +9,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.backup.catalog.AuthChange;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.history.LiveRevision;
 
 import org.junit.jupiter.api.AfterEach;
@@ -16,7 +17,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -139,6 +142,42 @@ class RestoredUsersTest {
         assertThat(between.users().loss().orElseThrow()).contains("may be older");
         assertThat(point(new RestoreTarget.Latest()).users().loss().orElseThrow())
                 .contains("are older");
+    }
+
+    /// Stores a damaged record of a change that was seen at revision 10.
+    private void damagedRecord(Instant seenAt) throws Exception {
+        var change =
+                new AuthChange(
+                        LINEAGE,
+                        "0a0b0c0d",
+                        new Manifest.Auth(true, 4),
+                        10,
+                        seenAt,
+                        Optional.empty());
+        Path file =
+                root.resolve("store")
+                        .resolve(new RepositoryLayout("dev").authChange(change).text());
+        Files.createDirectories(file.getParent());
+        Files.writeString(file, "{");
+    }
+
+    @Test
+    void damagedRecordCountsAsAChange() throws Exception {
+        stored.base(10);
+        damagedRecord(received(23));
+
+        assertThat(point(new RestoreTarget.Latest()).users().loss().orElseThrow())
+                .contains("may be older", "is unusable", "/auth/");
+    }
+
+    @Test
+    void damagedRecordDoesNotConcernASnapshotThatHasItsChange() throws Exception {
+        stored.base(10);
+        damagedRecord(received(23));
+        stored.users(4);
+        stored.base(stored.manifest(LINEAGE, 10, -1, received(30)));
+
+        assertThat(point(new RestoreTarget.Latest()).users().loss()).isEmpty();
     }
 
     @Test

@@ -28,6 +28,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.ReconcileStatus;
+import dev.quorate.manager.state.directory.FormerStores;
 
 import java.time.Instant;
 import java.util.List;
@@ -72,10 +73,15 @@ public record ClusterFacts(
             EscrowFacts escrow,
             Optional<String> v2Keys,
             Optional<OutdatedKit> outdatedKit,
+            FormerStoreFacts former,
             List<CleanupRefusal> cleanups) {}
 
-    /// @param unmarked why former stores do not say that the backups have moved
-    public record OutdatedKit(String reason, List<Problem> unmarked, Remedy remedy) {}
+    public record OutdatedKit(String reason, Remedy remedy) {}
+
+    /// @param unmarked the former stores that do not say that the backups have moved
+    /// @param corruptRecord the location of their record, if it cannot be read
+    public record FormerStoreFacts(
+            List<FormerStores.Entry> unmarked, Optional<String> corruptRecord) {}
 
     /// @param changed whether the state has changed since the last upload
     /// @param nodesUnread whether the control plane files were never compared with the saved ones

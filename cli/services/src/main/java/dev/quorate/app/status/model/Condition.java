@@ -122,6 +122,7 @@ public record Condition(
         CLEANUP_REFUSED("CleanupRefused", Type.PROTECTION, Severity.WARNING),
         ESCROW_OUTDATED("EscrowOutdated", Type.PROTECTION, Severity.WARNING),
         KIT_OUTDATED("KitOutdated", Type.PROTECTION, Severity.WARNING),
+        FORMER_STORE_UNMARKED("FormerStoreUnmarked", Type.PROTECTION, Severity.WARNING),
         ENCRYPTION_UNDECIDED("EncryptionUndecided", Type.PROTECTION, Severity.WARNING),
         CERTIFICATE_EXPIRING("CertificateExpiring", Type.CERTIFICATES, Severity.WARNING),
         CA_EXPIRING("CaExpiring", Type.CERTIFICATES, Severity.WARNING),

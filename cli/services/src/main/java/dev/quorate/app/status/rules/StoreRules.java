@@ -1,5 +1,6 @@
 package dev.quorate.app.status.rules;
 
+import dev.quorate.Problem;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
@@ -8,6 +9,7 @@ import dev.quorate.app.backup.CopyService;
 import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.app.status.model.ClusterFacts;
+import dev.quorate.app.status.model.ClusterFacts.DaemonState;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.SecondaryReport;
@@ -21,6 +23,7 @@ import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.directory.FormerStores;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -44,6 +47,8 @@ public final class StoreRules {
                     Rule.single(StoreRules::escrowMissing),
                     Rule.single(StoreRules::escrowOutdated),
                     Rule.single(StoreRules::kitOutdated),
+                    StoreRules::formerStoresUnmarked,
+                    Rule.single(StoreRules::formerStoresUnknown),
                     Rule.single(StoreRules::encryptionUndecided));
 
     /// The limit of the alert QuorateClockSkew. The store reports whole seconds.
@@ -323,9 +328,48 @@ public final class StoreRules {
             return Optional.empty();
         }
         ClusterFacts.OutdatedKit kit = facts.store().outdatedKit().get();
-        var message = new StringBuilder("the recovery kit is outdated: " + kit.reason());
-        kit.unmarked().forEach(problem -> message.append("; ").append(problem.text()));
         return Optional.of(
-                Condition.of(Reason.KIT_OUTDATED, message.toString()).withRemedy(kit.remedy()));
+                Condition.of(Reason.KIT_OUTDATED, "the recovery kit is outdated: " + kit.reason())
+                        .withRemedy(kit.remedy()));
+    }
+
+    /// A current kit does not end this, because its earlier copies remain.
+    static List<Condition> formerStoresUnmarked(ClusterFacts facts) {
+        // In an ordinary move, the command or the daemon makes the first attempt within seconds.
+        boolean attemptFollows =
+                facts.manager().operation().isPresent()
+                        || facts.manager().daemonState() == DaemonState.RUNNING;
+        var conditions = new ArrayList<Condition>();
+        for (FormerStores.Entry former : facts.store().former().unmarked()) {
+            if (former.failure().isEmpty() && attemptFollows) {
+                continue;
+            }
+            String store = former.address().id();
+            String untried =
+                    "the former store %s does not say that the backups have moved, so an earlier recovery kit may restore old data"
+                            .formatted(store);
+            String message = former.failure().map(Problem::text).orElse(untried);
+            conditions.add(
+                    Condition.of(Reason.FORMER_STORE_UNMARKED, store, message)
+                            .withRemedy(former.remedy(facts.name())));
+        }
+        return conditions;
+    }
+
+    static Optional<Condition> formerStoresUnknown(ClusterFacts facts) {
+        if (facts.store().former().corruptRecord().isEmpty()) {
+            return Optional.empty();
+        }
+        String record = facts.store().former().corruptRecord().get();
+        String message =
+                "cannot tell whether the former stores are marked: %s is corrupt".formatted(record);
+        return Optional.of(
+                Condition.of(Reason.FORMER_STORE_UNMARKED, message)
+                        .withRemedy(
+                                Subcommand.BACKUP_COPY
+                                        .on(facts.name())
+                                        .with("--mark-moved", "--store", "ADDRESS")
+                                        .comment("for each former store")
+                                        .then(Remedy.check("delete " + record))));
     }
 }

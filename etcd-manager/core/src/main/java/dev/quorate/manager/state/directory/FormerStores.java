@@ -1,6 +1,9 @@
 package dev.quorate.manager.state.directory;
 
 import dev.quorate.Problem;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
+import dev.quorate.manager.json.JsonRecord;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.StateRecord;
@@ -25,22 +28,64 @@ import java.util.Optional;
 public record FormerStores(StoredClusterState state) {
 
     /// @param settings see [StoreAddress#settings]
+    /// @param markOutdated present if the mark names stores that the cluster has left since. An old
+    ///   kit is still refused, so the new mark is tried only once.
     /// @param failure why the last attempt to mark the store has failed
     /// @param failedAt when an attempt was last recorded as failed
     public record Entry(
             Map<String, String> settings,
             boolean marked,
+            Optional<Boolean> markOutdated,
             Optional<Problem> failure,
             Optional<Instant> failedAt) {
         private static Entry unmarked(StoreAddress address) {
-            return new Entry(address.settings(), false, Optional.empty(), Optional.empty());
+            return new Entry(
+                    address.settings(),
+                    false,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty());
+        }
+
+        private Entry asMarked(Optional<Boolean> outdated) {
+            return new Entry(settings, true, outdated, Optional.empty(), Optional.empty());
+        }
+
+        private Entry asFailed(Problem cause, Instant now) {
+            return new Entry(
+                    settings, false, Optional.empty(), Optional.of(cause), Optional.of(now));
+        }
+
+        private Entry afterChange() {
+            return marked ? asMarked(Optional.of(true)) : unmarked(address());
         }
 
         public StoreAddress address() {
             return StoreAddress.fromSettings(settings);
         }
 
-        private boolean isAt(StoreAddress other) {
+        /// Returns the two ways to end the report of a missing mark.
+        public Remedy remedy(String cluster) {
+            String comment = "when the store is back";
+            if (address().isRemote()) {
+                comment = "needs that store's credentials";
+            }
+            return Subcommand.BACKUP_COPY
+                    .on(cluster)
+                    .with("--mark-moved")
+                    .withAll(address().arguments())
+                    .comment(comment)
+                    .or(declareGone(cluster));
+        }
+
+        public Remedy declareGone(String cluster) {
+            return Subcommand.BACKUP_ACCEPT_LOSS
+                    .on(cluster)
+                    .with("--former-store", address().id())
+                    .comment("if it is gone, or no copy of a kit names it");
+        }
+
+        public boolean isAt(StoreAddress other) {
             return address().id().equals(other.id());
         }
     }
@@ -59,7 +104,7 @@ public record FormerStores(StoredClusterState state) {
             var entries = new ArrayList<Entry>();
             for (Entry entry : read()) {
                 if (!entry.isAt(left)) {
-                    entries.add(Entry.unmarked(entry.address()));
+                    entries.add(entry.afterChange());
                 }
             }
             entries.add(Entry.unmarked(left));
@@ -83,8 +128,26 @@ public record FormerStores(StoredClusterState state) {
 
     /// Returns the former stores that are not marked, also one that is now the secondary.
     public List<Entry> unmarked(ClusterSpec spec) throws IOException {
+        return due(spec).stream().filter(entry -> !entry.marked()).toList();
+    }
+
+    /// Returns the former stores whose mark is missing or outdated.
+    public List<Entry> due(ClusterSpec spec) throws IOException {
         StoreAddress primary = state.backupStore(spec);
-        return read().stream().filter(entry -> !entry.marked() && !entry.isAt(primary)).toList();
+        return read().stream()
+                .filter(entry -> !entry.marked() || entry.markOutdated().isPresent())
+                .filter(entry -> !entry.isAt(primary))
+                .toList();
+    }
+
+    /// Returns the location of the record if it is corrupt. The former stores are then unknown.
+    public Optional<String> corruptRecord() throws IOException {
+        try {
+            var _ = file().read();
+            return Optional.empty();
+        } catch (JsonRecord.CorruptException _) {
+            return Optional.of(file().location());
+        }
     }
 
     /// Returns the stores whose mark has failed so far. A successor of this manager must continue.
@@ -104,15 +167,22 @@ public record FormerStores(StoredClusterState state) {
             var entries = new ArrayList<>(read());
             int index = entries.indexOf(entry);
             if (index >= 0) {
-                entries.set(
-                        index,
-                        new Entry(
-                                entry.settings(),
-                                failure.isEmpty(),
-                                failure,
-                                failure.map(_ -> now)));
+                if (failure.isEmpty() || entry.marked()) {
+                    entries.set(index, entry.asMarked(Optional.empty()));
+                } else {
+                    entries.set(index, entry.asFailed(failure.get(), now));
+                }
                 file().write(new Stored(1, entries));
             }
+        }
+    }
+
+    /// Removes a store that the operator says is gone. It is never contacted again.
+    public void forget(StoreAddress gone) throws IOException {
+        try (var _ = lock()) {
+            var entries = new ArrayList<>(read());
+            entries.removeIf(entry -> entry.isAt(gone));
+            file().write(new Stored(1, entries));
         }
     }
 
