@@ -381,8 +381,8 @@ class ArchitectureTest {
                     (RecoveryWindow|Interruption).<init>: RecoveryWindow
                     RecoveryWindow.of(Selectable)?: Pruner RecoveryWindow RepositoryCheck RepositorySummary RestorableCatalog StoredHistory
                     RepositorySummary.(of|write): InventoryService SnapshotBackup
-                    # The resolver gives every time to TimeEvidence. The others only print it.
-                    Time.at: RestorePointResolver RestoreOptions RestoreTarget
+                    # The resolver gives every time to TimeEvidence. The others only print it, or wait for the archive to reach it.
+                    Time.at: RestorePointResolver RestoreOptions RestoreTarget TargetResolver
                     # One call opens a history and selects its branch, and one resolves a target in it.
                     BranchSelector.<init>: TrustedHistory
                     Timeline.of: DeleteSearch TrustedHistory

@@ -42,6 +42,14 @@ class LostHistoryScenariosTest {
         assertThat(story.deployment.serving()).hasSize(3);
     }
 
+    private static List<String> targets(CommandRun refused) {
+        return Pattern.compile("--to-revision \\S+")
+                .matcher(refused.err())
+                .results()
+                .map(MatchResult::group)
+                .toList();
+    }
+
     /// Returns the ID of the backup from which a target is restored.
     private static String base(AdoptedStory story, String target) throws Exception {
         return story.run("restore plan -o json " + target)
@@ -95,7 +103,10 @@ class LostHistoryScenariosTest {
                     story.run("backup prune --yes").expect(0);
                     assertThat(before).allMatch(Files::exists);
                     assertThat(base(story, "--latest")).isEqualTo(real);
-                    assertThat(base(story, "--to-revision " + end)).isEqualTo(real);
+                    List<String> both =
+                            targets(story.run("restore plan --to-revision " + end).expect(8));
+                    assertThat(both).hasSize(2);
+                    assertThat(base(story, both.getLast())).isEqualTo(real);
                     assertThat(text(story.run("restore plan --to-backup " + fresh)))
                             .contains("is suspect: the cluster lost its data");
                     assertThat(status(story)).contains("lost its data", "Next: " + RESTORE);
@@ -187,12 +198,7 @@ class LostHistoryScenariosTest {
                     String present = backUp(story, 3);
 
                     CommandRun refused = story.run("restore plan --latest").expect(6);
-                    List<String> targets =
-                            Pattern.compile("--to-revision \\S+")
-                                    .matcher(refused.err())
-                                    .results()
-                                    .map(MatchResult::group)
-                                    .toList();
+                    List<String> targets = targets(refused);
                     assertThat(targets).hasSize(2);
                     assertThat(base(story, targets.getFirst())).isEqualTo(earlier);
                     assertThat(base(story, targets.getLast())).isEqualTo(present);

@@ -55,6 +55,12 @@ class RevertScenariosTest {
             assertThat(story.run("backup now --wait").exitCode()).isIn(0, 3);
         }
 
+        /// Returns the lineage of the newest change in the backups.
+        String lineage() throws Exception {
+            var items = run(typed("backup log -o json")).json().path("items");
+            return items.get(items.size() - 1).path("lineage").asString();
+        }
+
         /// Compacts a revision that no backup has.
         void loseARevision() {
             put("/other/lost", "1");
@@ -150,17 +156,77 @@ class RevertScenariosTest {
     }
 
     @Test
-    void warnsOfChangesThatMayBeSecondsOlderThanTheWindow() throws IOException {
+    void refusesAChangeThatMayBeSecondsOlderThanTheWindow() throws IOException {
         play(day -> {
-            day.put("/app/a", "good");
+            long early = day.put("/app/a", "good");
             day.site.pass(5);
             Instant since = day.site.now();
-            day.put("/app/b", "bad");
+            long bad = day.put("/app/b", "bad");
+            day.backUp();
+            String window = "--prefix /app/ --since %s --until now".formatted(since);
+
+            CommandRun plan = day.revert("%s --dry-run", window);
+            CommandRun listed = day.run(day.typed("backup log %s", window)).expect(0);
+
+            plan.expectRefusal(8, "cannot tell which changes", "the narrowest has no changes");
+            assertThat(listed.out()).contains("/app/a", "/app/b");
+            assertThat(listed.err())
+                    .containsOnlyOnce(
+                            "outside the window: revisions %d to %d".formatted(early, bad));
+        });
+    }
+
+    @Test
+    void snapshotJustAfterTheWindowDoesNotEndIt() throws IOException {
+        play(day -> {
+            day.site.pass(30);
+            Instant since = day.site.now();
+            day.site.pass(30);
+            day.backUp();
+            long bad = day.put("/app/a", "bad");
+            day.backUp();
+            day.site.pass(30);
+            Instant until = day.site.now();
+            day.site.pass(1);
+            long late = day.put("/app/b", "good");
             day.backUp();
 
-            CommandRun plan = day.revert("--prefix /app/ --since %s --until now --dry-run", since);
+            CommandRun refused = day.revert("--prefix /app/ --since %s --until %s", since, until);
 
-            assertThat(plan.expect(0).err()).contains("before --since");
+            refused.expectRefusal(8, "cannot tell which changes");
+            assertThat(PrintedCommands.reverts(refused))
+                    .map(RevertScenariosTest::revisions)
+                    .containsExactly("" + bad, bad + "-" + late);
+            day.revert("--prefix /app/a --since %s --until %s", since, until).expect(0);
+            assertThat(day.app()).isEqualTo("a=1 b=good");
+        });
+    }
+
+    @Test
+    void revisionThatARollbackHasRewrittenNeedsItsLineage() throws IOException {
+        play(day -> {
+            Runnable rollBack = day.deployment.site.takeDiskImages();
+            long twice = day.delete("/app/a");
+            day.site.pass(30);
+            day.backUp();
+            rollBack.run();
+            day.site.pass(10);
+            long bad = day.put("/app/b", "bad");
+            // Only its archiver gives the rollback of a managed cluster a lineage.
+            day.deployment.manager.startDaemon();
+            day.site.pass(20);
+            day.revert("--prefix /app/ --revisions %s@%d", day.lineage(), bad).expect(8);
+            day.story.run("backup accept-loss").expect(0);
+
+            CommandRun plan = day.run(day.typed("restore plan --to-revision %d", twice));
+            CommandRun refused = day.revert("--prefix /app/ --revisions %d-%d", twice, bad);
+
+            plan.expectRefusal(8, "is in 2 lineages, with different data");
+            assertThat(PrintedCommands.of(plan)).hasSize(2);
+            day.follow(plan);
+            refused.expectRefusal(8, "is in 2 lineages, with different data");
+            day.follow(refused);
+            assertThat(day.app()).isEqualTo("a=1 b=1");
         });
     }
 

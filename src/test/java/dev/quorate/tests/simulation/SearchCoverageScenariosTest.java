@@ -2,6 +2,7 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.tests.local.inspection.PrintedCommands;
 import dev.quorate.tests.support.CommandRun;
 
 import org.junit.jupiter.api.Tag;
@@ -83,18 +84,22 @@ class SearchCoverageScenariosTest {
     }
 
     @Test
-    void timeBetweenTwoSnapshotsGetsTheCommandForTheEarlierOne() throws IOException {
+    void timeBetweenTwoSnapshotsGetsACommandForEach() throws IOException {
         Story.play(story -> {
             long earlier = story.run("backup now -o json").json().path("revision").asLong();
             story.deployment.pass(3);
             Instant between = story.deployment.site.now();
             story.deployment.pass(3);
-            story.backUp();
+            long later = story.run("backup now -o json").json().path("revision").asLong();
 
             CommandRun refused = story.run("restore plan --to-time " + between).expect(8);
 
-            assertThat(follow(story, refused).expect(0).out())
+            List<List<String>> commands = PrintedCommands.of(refused);
+            assertThat(commands).hasSize(3);
+            assertThat(story.deployment.manager.run(commands.get(1)).expect(0).out())
                     .contains("Target     revision " + earlier);
+            assertThat(story.deployment.manager.run(commands.get(2)).expect(0).out())
+                    .contains("Target     revision " + later);
         });
     }
 

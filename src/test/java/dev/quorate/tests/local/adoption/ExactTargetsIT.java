@@ -132,7 +132,7 @@ class ExactTargetsIT {
         Instant noted = Instant.now();
         long last = prod.put("key", "bad");
         AdoptedEtcd.await(
-                "an outage above the limit", Instant::now, stopped.plusSeconds(11)::isBefore);
+                "an outage above the limit", Instant::now, stopped.plusSeconds(4)::isBefore);
         prod.startDaemon();
         prod.awaitArchived(last);
 
@@ -149,6 +149,10 @@ class ExactTargetsIT {
                         8,
                         "kube diff -c prod --from-revision 2",
                         "kube diff -c prod --from-revision 4");
+        assertThat(run("kube diff --since " + noted).err())
+                .contains("outside the window: revisions 3 to 4", "From revision 2");
+        run("revert --key key --dry-run --until now --since " + noted)
+                .expectRefusal(8, "cannot tell which changes", "--revisions 3-4");
     }
 
     @Test

@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 final class RevertOperator {
     private static final int RUNS_MAX = 7;
     private static final int KILLED = 137;
-    private static final Duration TIME_TOLERANCE = Duration.ofSeconds(10);
+    private static final Duration TIME_TOLERANCE = Duration.ofSeconds(3);
     private static final Pattern WINDOW =
             Pattern.compile("(?m)^Window +revisions? (\\d+)(?: to (\\d+))?");
     private static final Pattern RECORDED =

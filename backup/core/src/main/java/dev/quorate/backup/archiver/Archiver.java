@@ -20,6 +20,8 @@ import dev.quorate.backup.history.RecordedState;
 import dev.quorate.backup.log.segment.ActiveSegment;
 import dev.quorate.backup.log.segment.ChainHashCheck;
 import dev.quorate.backup.log.segment.ChainKey;
+import dev.quorate.backup.log.segment.LogPosition;
+import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.ArchiverStatus.State;
 import dev.quorate.backup.status.CleanupRefusal;
@@ -34,6 +36,7 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -81,6 +84,7 @@ public final class Archiver {
     private final SegmentUploader uploader;
     private final MergedSegmentCleaner cleaner;
     private final AuthChangeSnapshots users;
+    private final ClusterSampler sampler;
     private final CountDownLatch stop = new CountDownLatch(1);
     private final ChangeListener listener;
     private int skips;
@@ -122,6 +126,7 @@ public final class Archiver {
         this.users =
                 new AuthChangeSnapshots(
                         resolver::takeSnapshot, resolver::users, this::recordAuth, setup.clock());
+        this.sampler = newSampler();
     }
 
     /// Returns the current status. Thread-safe.
@@ -139,7 +144,6 @@ public final class Archiver {
     ///
     /// @throws OperatorException if the members or the repository belong to another cluster
     public void run() throws IOException, InterruptedException {
-        var sampler = newSampler();
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             try {
                 start(threads, uploader::run);
@@ -319,11 +323,26 @@ public final class Archiver {
                             progress,
                             leases,
                             () -> interruption(chainAudit, check),
-                            start.earliest(),
+                            earliestChange(start),
                             listener);
             var chain = new Chain(start, encryption.key(), active, consumer, check, chainAudit);
             return finish(chain, followWhileSpoolHasRoom(chain));
         }
+    }
+
+    /// Returns a lower bound for the times of a chain's changes. The store knows only the time of
+    /// the last change, so without the previous run's last poll, a short restart would put the
+    /// whole quiet period before it in doubt.
+    private Instant earliestChange(ChainStart start) throws IOException {
+        LogPosition position = start.position();
+        return ArchiverHeartbeat.read(setup.state())
+                .filter(last -> last.lineageId().isEmpty() || last.isOf(position.lineage()))
+                .filter(last -> last.archivedRevision() <= position.revision())
+                .flatMap(ArchiverHeartbeat::currentAsOf)
+                .filter(polled ->
+                        polled.isAfter(start.earliest())
+                                && !polled.isAfter(setup.clock().instant()))
+                .orElse(start.earliest());
     }
 
     private Optional<WatchOutcome> interruption(ChainAudit chainAudit, MemberCheck check) {
@@ -559,6 +578,7 @@ public final class Archiver {
                             differing);
                 }
             }
+            sampler.markWatchStart(endpoint);
             progress.connected(endpoint);
             setup.ledger().watching(active.position().lineage(), endpoint, setup.writer());
             reconnecting = true;

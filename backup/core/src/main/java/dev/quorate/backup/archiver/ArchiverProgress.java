@@ -260,7 +260,8 @@ final class ArchiverProgress {
         sincePoll = Stopwatch.start();
         pollProblem = Optional.empty();
         clusterRevision = poll.revision();
-        changeTimes.add(new RevisionTimestamps.Observation(settledAt, poll.revision()));
+        changeTimes.add(
+                new RevisionTimestamps.Observation(settledAt, poll.revision(), poll.seenAt()));
         storeTimes.add(poll);
         currentAsOf = storeTimes.before(archivedRevision + 1).or(() -> currentAsOf);
     }

@@ -149,12 +149,21 @@ final class ClusterSampler {
             throw failed;
         }
         if (revision >= known) {
-            progress.polled(new RevisionTimestamps.Observation(at, revision), settledAt);
+            progress.polled(
+                    new RevisionTimestamps.Observation(at, revision, clock.instant()), settledAt);
         } else if (progress.receivedRevision() >= known) {
             progress.rolledBack(
                     "the cluster is at revision %d, but revision %d was already received from it"
                             .formatted(revision, known));
         }
+    }
+
+    /// Bounds the times of the first changes of a watch, which may come before the next poll.
+    void markWatchStart(Endpoint endpoint) throws EtcdException, InterruptedException {
+        var settledAt = settledClock.instant();
+        long revision = changes.revision(endpoint, settings.timeout()).revision();
+        progress.changeTimes.add(
+                new RevisionTimestamps.Observation(settledAt, revision, clock.instant()));
     }
 
     /// Polls the auth state, and takes a snapshot if it has changed.

@@ -301,7 +301,7 @@ final class WatchConsumer {
                 "revision %d in the cluster differs from the archive".formatted(active.revision()));
     }
 
-    private void endRevision(Instant now) throws IOException, InterruptedException {
+    private void endRevision(Instant received) throws IOException, InterruptedException {
         if (active.openRevision() == 0) {
             return;
         }
@@ -309,13 +309,20 @@ final class WatchConsumer {
             flushDue = Deadline.after(settings.flushEvery(), clock);
         }
         earliest = progress.changeTimes.before(active.openRevision()).orElse(earliest);
+        // The polls continue while the watch lags, as after a large deletion or during a merge.
+        Instant latest =
+                progress.changeTimes
+                        .seenAt(active.openRevision())
+                        .filter(received::isAfter)
+                        .orElse(received);
         // After a jump back, the times stay in the wrong order, which is the record of that jump.
-        var notBefore = earliest.isAfter(now) && !Clock.wasSet(earliest, now) ? now : earliest;
+        var notBefore =
+                earliest.isAfter(latest) && !Clock.wasSet(earliest, latest) ? latest : earliest;
         digests.endRevision(active.openRevision());
         if (digests.loaded()) {
-            active.end(notBefore, now, digests.current().orElseThrow());
+            active.end(notBefore, latest, digests.current().orElseThrow());
         } else {
-            active.end(notBefore, now);
+            active.end(notBefore, latest);
         }
         progress.received(active.revision(), openEvents);
         if (active.bytes() >= settings.flushBytes()) {

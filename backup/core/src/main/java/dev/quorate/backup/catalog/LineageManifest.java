@@ -73,6 +73,13 @@ public record LineageManifest(
                 .filter(parent -> !first() && parent.clusterId().equals(lineage.clusterId()));
     }
 
+    /// Returns the point of another lineage whose data this one is known to continue. After a
+    /// rollback, the origin is only the end of the parent, and nothing records how far back the
+    /// cluster went.
+    public Optional<LineageOrigin> continued() {
+        return predecessor().isEmpty() || forkedAs(Fork.Kind.DIVERGED) ? origin : Optional.empty();
+    }
+
     /// Returns whether the lineage began with a fork of this kind.
     public boolean forkedAs(Fork.Kind kind) {
         return fork.isPresent() && fork.get().kind() == kind;

@@ -72,6 +72,12 @@ public record HistoryQuery(
                 || until.isBefore(range.notAfter());
     }
 
+    /// Returns whether a change that the query has found may really be outside its times.
+    public boolean mayExclude(KeyEvent change) {
+        return !change.bounds().isExact()
+                && (change.notBefore().isBefore(since) || change.notAfter().isAfter(until));
+    }
+
     boolean overlaps(TimelinePart range) {
         return lineage.map(range.lineage()::equals).orElse(true)
                 && range.first() <= lastRevision

@@ -3,7 +3,6 @@ package dev.quorate.backup.inspect;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.snapshot.mvcc.KeyValue;
 
-import java.time.Duration;
 import java.time.Instant;
 
 /// One change to a key.
@@ -31,13 +30,14 @@ public record KeyEvent(
         Instant notBefore,
         Instant notAfter,
         boolean timed) {
-    /// A running archiver knows the time of a change to about a second.
-    public static final Duration DOUBT_MAX = Duration.ofSeconds(10);
-
     /// Returns whether the change happened shortly before [#notAfter]. One that was archived after
     /// an outage may be much older.
     public boolean hasExactTime() {
-        return timed && !notBefore.plus(DOUBT_MAX).isBefore(notAfter);
+        return timed && bounds().isExact();
+    }
+
+    TimeBounds bounds() {
+        return new TimeBounds(notBefore, notAfter);
     }
 
     /// The type of change.

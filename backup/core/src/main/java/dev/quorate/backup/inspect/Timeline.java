@@ -59,9 +59,6 @@ public record Timeline(List<LineageHistory> lineageHistories) {
                 .findFirst();
     }
 
-    /// The earliest and latest possible time of a change.
-    public record TimeBounds(Instant notBefore, Instant notAfter) {}
-
     /// The history of one lineage.
     ///
     /// @param origin the source of its data, if it was restored or rolled back

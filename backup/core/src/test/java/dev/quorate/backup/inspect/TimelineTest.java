@@ -10,7 +10,6 @@ import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.inspect.TestArchive.Op;
-import dev.quorate.backup.inspect.Timeline.TimeBounds;
 import dev.quorate.backup.log.segment.LogPosition;
 import dev.quorate.manager.spec.value.Incarnation;
 

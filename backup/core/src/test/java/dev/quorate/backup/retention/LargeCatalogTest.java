@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.history.StoredHistory;
+import dev.quorate.backup.inspect.TimeBounds;
 import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.log.LargeCatalog;
 import dev.quorate.backup.log.RecoveryWindow;
@@ -44,7 +45,7 @@ class LargeCatalogTest {
 
         for (int hour = 2; hour <= HOURS; hour++) {
             assertThat(lineage.timeBounds(snapshotRevision(hour), lineage.ranges().getFirst()))
-                    .isEqualTo(new Timeline.TimeBounds(time(hour - 1), time(hour)));
+                    .isEqualTo(new TimeBounds(time(hour - 1), time(hour)));
         }
     }
 

@@ -98,11 +98,11 @@ public final class BackedUpCluster {
         // backups.
         if (origin.isEmpty() || lineages.ancestry(newest).getLast().isOf(record.incarnation())) {
             ends.put(newest, Long.MAX_VALUE);
-            origin = lineages.manifest(newest).flatMap(LineageManifest::origin);
+            origin = lineages.manifest(newest).flatMap(LineageManifest::continued);
         }
         while (origin.isPresent()
                 && ends.putIfAbsent(origin.get().lineage(), origin.get().revision()) == null) {
-            origin = lineages.manifest(origin.get().lineage()).flatMap(LineageManifest::origin);
+            origin = lineages.manifest(origin.get().lineage()).flatMap(LineageManifest::continued);
         }
         return ends;
     }

@@ -7,6 +7,7 @@ import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
+import dev.quorate.backup.inspect.DoubtfulChanges;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.HistoryVisitor;
 import dev.quorate.backup.inspect.MassDeletion;
@@ -77,7 +78,7 @@ public final class KeyHistoryService {
         Map<LineageId, Long> live =
                 history.cluster().liveHistory(timeline, history.all().lineages());
         var onServers = history.cluster().spec().filter(ClusterSpec::onServers).isPresent();
-        var severalLineages = timeline.lineageHistories().size() > 1;
+        var severalLineages = history.all().backups().hasSeveralLineages();
         Function<MassDeletion, DeletionBurst> describe =
                 burst ->
                         DeletionBurst.of(
@@ -144,10 +145,14 @@ public final class KeyHistoryService {
 
     private Timeline search(HistoryQuery query, HistoryVisitor visitor, ProgressListener progress)
             throws IOException, InterruptedException {
+        var doubtful = new DoubtfulChanges(query, visitor);
+        Timeline timeline;
         try (var transfer = progress.transfer()) {
             var keys = history.keys(transfer);
-            keys.read(query, visitor);
-            return keys.timeline();
+            keys.read(query, doubtful);
+            timeline = keys.timeline();
         }
+        doubtful.note().ifPresent(progress::note);
+        return timeline;
     }
 }

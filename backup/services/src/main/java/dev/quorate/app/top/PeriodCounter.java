@@ -36,10 +36,7 @@ final class PeriodCounter implements HistoryVisitor {
         Instant start = exact ? change.notAfter() : change.notBefore();
         from = start.isBefore(from) ? start : from;
         to = change.notAfter().isAfter(to) ? change.notAfter() : to;
-        boolean atEdge =
-                change.notBefore().isBefore(query.since())
-                        || change.notAfter().isAfter(query.until());
-        if (atEdge && !exact) {
+        if (query.mayExclude(change)) {
             maybeOutside++;
         }
     }

@@ -97,11 +97,17 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
         if (name.equals("--to-revision")) {
             words =
                     wordsWithout(
-                            Set.of("--to-time", "--until", "--before-delete", "--deleted-before"));
+                            Set.of(
+                                    name,
+                                    "--revisions",
+                                    "--to-time",
+                                    "--until",
+                                    "--before-delete",
+                                    "--deleted-before"));
             words.remove("--latest");
         }
         if (name.equals("--from-revision")) {
-            words = wordsWithout(Set.of("--from-time", "--since"));
+            words = wordsWithout(Set.of(name, "--revisions", "--from-time", "--since"));
         }
         // One reason covers all overrides.
         int reason = added.indexOf("--reason");
@@ -122,7 +128,9 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
         if (added.getFirst().equals("--override")) {
             return !found.originalStringValues().contains(added.get(1));
         }
-        return found.originalStringValues().isEmpty();
+        // LINEAGE@R takes the place of R.
+        return found.originalStringValues().stream()
+                .allMatch(given -> added.size() > 1 && added.get(1).endsWith("@" + given));
     }
 
     /// Returns the renderer for commands that use the store in the spec.

@@ -209,12 +209,28 @@ public final class KubeDiffCommand extends ObjectCommand {
 
     @Override
     Remedy remedyFor(RestoreTarget target, Remedy remedy) {
-        Remedy renamed =
-                target.equals(first) ? remedy.renaming("--to-revision", "--from-revision") : remedy;
-        // One option names both ends, so the command cannot be repeated with one of them replaced.
-        return start.revisions == null
-                ? renamed
-                : renamed.without(step -> step.kind() == RemedyStep.Kind.REPEAT);
+        boolean isStart = target.equals(first);
+        Remedy renamed = isStart ? remedy.renaming("--to-revision", "--from-revision") : remedy;
+        if (start.revisions == null) {
+            return renamed;
+        }
+        // One option has named both ends, so a command that replaces one must add the other.
+        Instant now = services().clock().instant();
+        List<String> otherEnd =
+                isStart
+                        ? List.of("--to-revision", end(now).requested())
+                        : List.of("--from-revision", start(now).requested());
+        return renamed.steps().stream()
+                .map(step ->
+                        new Remedy(List.of(step))
+                                .withAll(replacesAnEnd(step) ? otherEnd : List.of()))
+                .collect(Remedy.inOrder());
+    }
+
+    private static boolean replacesAnEnd(RemedyStep step) {
+        return step.kind() == RemedyStep.Kind.REPEAT
+                && (step.arguments().contains("--from-revision")
+                        || step.arguments().contains("--to-revision"));
     }
 
     private void requireOrderedWindow(RestoreTarget earlier, RestoreTarget later) {
@@ -234,7 +250,8 @@ public final class KubeDiffCommand extends ObjectCommand {
         }
         if (start.since != null) {
             Instant since = TargetOptions.time("--since", start.since, now, spec.commandLine());
-            return new RestoreTarget.Time(since.minusNanos(1), start.since);
+            return new RestoreTarget.Time(
+                    since.minusNanos(1), start.since, RestoreTarget.Reading.EARLIEST);
         }
         if (start.revision != null) {
             return TargetOptions.revision("--from-revision", start.revision, spec.commandLine());
@@ -273,6 +290,8 @@ public final class KubeDiffCommand extends ObjectCommand {
         }
         // Output shows the time of a change to the millisecond, and the archive has finer ones.
         return new RestoreTarget.Time(
-                until.truncatedTo(ChronoUnit.MILLIS).plusNanos(999_999), text);
+                until.truncatedTo(ChronoUnit.MILLIS).plusNanos(999_999),
+                text,
+                RestoreTarget.Reading.LATEST);
     }
 }

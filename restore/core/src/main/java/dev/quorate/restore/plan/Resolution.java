@@ -6,6 +6,8 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.log.RecoveryWindow.Range;
 
 import java.util.ArrayList;
@@ -94,6 +96,9 @@ public sealed interface Resolution {
             if (code == ErrorCode.TIME_AMBIGUOUS) {
                 return candidates(before.orElseThrow(), after.orElseThrow(), several);
             }
+            if (code == ErrorCode.REVISION_AMBIGUOUS) {
+                return eachLineage(before.orElseThrow().revision());
+            }
             if (code == ErrorCode.USERS_UNKNOWN) {
                 return Remedy.check("to restore only keys, use quorate restore keys")
                         .or(ALLOW_OTHER_USERS);
@@ -136,9 +141,10 @@ public sealed interface Resolution {
         }
 
         private Remedy candidates(NearestPoint first, NearestPoint last, boolean several) {
+            var doubtful = new RevisionRange(last.lineage(), first.revision() + 1, last.revision());
             return Subcommand.BACKUP_LOG
                     .on(catalog.backups().cluster())
-                    .with("--from-revision", first.revision(), "--to-revision", last.revision())
+                    .with("--revisions", doubtful.argument(several))
                     .comment("shows the changes in question")
                     .then(
                             Remedy.repeat()
@@ -152,6 +158,28 @@ public sealed interface Resolution {
                                     .comment(
                                             "the last candidate, which may have changes from after"
                                                     + " it"));
+        }
+
+        private Remedy eachLineage(long revision) {
+            Remedy choices = Remedy.NONE;
+            for (LineageId lineage : new SharedRevision(catalog, revision).lineages()) {
+                Remedy choice =
+                        Remedy.repeat()
+                                .with("--to-revision", lineage + "@" + revision)
+                                .comment(describe(lineage, revision));
+                choices = choices.isEmpty() ? choice : choices.or(choice);
+            }
+            return choices;
+        }
+
+        private String describe(LineageId lineage, long revision) {
+            if (catalog.window().find(lineage, revision).isEmpty()) {
+                return "the history with a gap there; shows the nearest points";
+            }
+            return "the history%s, last written at %s"
+                    .formatted(
+                            catalog.isLost(lineage) ? " after the data loss" : "",
+                            Text.time(catalog.lastRange(lineage).until()));
         }
 
         /// Returns a command for each history, and the one that ends the refusal without a restore.

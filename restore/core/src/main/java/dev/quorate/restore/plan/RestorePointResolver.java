@@ -11,6 +11,8 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.LiveRevision;
+import dev.quorate.backup.inspect.DoubtfulChanges;
+import dev.quorate.backup.inspect.TimeBounds;
 import dev.quorate.backup.log.LogCatalog.Unusable;
 import dev.quorate.backup.log.RecoveryWindow.Range;
 import dev.quorate.restore.plan.Resolution.Chosen;
@@ -35,6 +37,7 @@ public record RestorePointResolver(
         RestorableCatalog catalog,
         LogSearch log,
         SnapshotHistorySearch bases,
+        DigestSearch digests,
         Optional<LiveRevision> live,
         InstantSource clock) {
 
@@ -272,7 +275,7 @@ public record RestorePointResolver(
                         .filter(lineage -> ranges.find(lineage, revision).isPresent())
                         .filter(wanted::fits)
                         .toList();
-        // An empty cluster counts from revision 1 again.
+        // Of lineages with the same data, that of an emptied cluster is the last choice.
         lineages = catalog.withoutLost(lineages);
         // An older lineage must not stand in for a revision that a mismatch refuses.
         if (lineages.isEmpty() || mismatchAt(wanted).isPresent()) {
@@ -283,10 +286,15 @@ public record RestorePointResolver(
                                     revision,
                                     target.lineage().map(of -> " of lineage " + of).orElse("")));
         }
+        Optional<SharedRevision.Doubt> doubt =
+                target.lineage().isEmpty() ? doubtAbout(revision) : Optional.empty();
+        if (doubt.isPresent()) {
+            return ambiguous(revision, doubt.get());
+        }
         var explanation = new ArrayList<String>();
         if (lineages.size() > 1) {
             explanation.add(
-                    "Revision %d exists in %d lineages. Using the most recent, %s."
+                    "Revision %d has the same data in %d lineages. Using the most recent, %s."
                             .formatted(revision, lineages.size(), lineages.getFirst()));
         } else if (!lineages.getFirst().equals(catalog.lineages().getFirst())) {
             explanation.add(
@@ -295,6 +303,22 @@ public record RestorePointResolver(
         }
         return take(
                 target, new Resolved(lineages.getFirst(), revision, Optional.empty(), explanation));
+    }
+
+    /// Returns why a revision needs a lineage, if it does.
+    public Optional<SharedRevision.Doubt> doubtAbout(long revision) throws IOException {
+        return new SharedRevision(catalog, revision).doubt(digests);
+    }
+
+    private Unreachable ambiguous(long revision, SharedRevision.Doubt doubt) {
+        List<LineageId> lineages = doubt.lineages();
+        return new Unreachable(
+                Failure.TARGET_UNREACHABLE,
+                ErrorCode.REVISION_AMBIGUOUS,
+                doubt.problem(),
+                catalog,
+                Optional.of(new NearestPoint(lineages.getLast(), revision, Optional.empty())),
+                Optional.of(new NearestPoint(lineages.getFirst(), revision, Optional.empty())));
     }
 
     private TimeSearch.Answer search(Instant time) throws IOException {
@@ -308,6 +332,13 @@ public record RestorePointResolver(
     /// @param lowest empty before the first backup
     /// @param highest empty after the last backup
     public record RevisionsAt(Optional<NearestPoint> lowest, Optional<NearestPoint> highest) {
+        /// Returns whether the backups have both revisions, and changes between them.
+        public boolean isRange() {
+            return lowest.isPresent()
+                    && highest.isPresent()
+                    && lowest.get().revision() != highest.get().revision();
+        }
+
         private static RevisionsAt of(LineageId lineage, long lowest, long highest) {
             return new RevisionsAt(
                     Optional.of(new NearestPoint(lineage, lowest, Optional.empty())),
@@ -323,7 +354,7 @@ public record RestorePointResolver(
     /// Returns what the backups know about the revision at a time. It need not be restorable.
     public RevisionsAt revisionsAt(Instant time) throws IOException {
         return switch (search(time)) {
-            case Found found when found.isVague() -> RevisionsAt.of(found.asAmbiguous());
+            case Found found when found.doubt().isPresent() -> RevisionsAt.of(found.doubt().get());
             case Found found -> RevisionsAt.of(found.lineage(), found.revision(), found.revision());
             case TimeSearch.Ambiguous answer -> RevisionsAt.of(answer);
             case Outside(var before, var after) -> new RevisionsAt(before, after);
@@ -345,9 +376,23 @@ public record RestorePointResolver(
                         new NearestPoint(answer.candidates().lineage(), last, Optional.empty())));
     }
 
+    /// Refuses an ambiguous time, unless it only bounds a listing.
+    private Resolution inDoubt(RestoreTarget.Time target, TimeSearch.Ambiguous answer)
+            throws IOException {
+        RevisionRange candidates = answer.candidates();
+        LineageId lineage = candidates.lineage();
+        var doubtful = new RevisionRange(lineage, candidates.first() + 1, candidates.last());
+        List<String> included = List.of(DoubtfulChanges.note(List.of(doubtful)));
+        return switch (target.reading()) {
+            case EXACT -> ambiguous(target.at(), answer);
+            case EARLIEST -> at(target, lineage, candidates.first(), included);
+            case LATEST -> at(target, lineage, candidates.last(), included);
+        };
+    }
+
     private Resolution found(RestoreTarget.Time target, Found found) throws IOException {
-        if (found.isVague()) {
-            return ambiguous(target.at(), found.asAmbiguous());
+        if (found.doubt().isPresent()) {
+            return inDoubt(target, found.doubt().get());
         }
         return take(
                 target,
@@ -361,7 +406,9 @@ public record RestorePointResolver(
     private Resolution time(RestoreTarget.Time target) throws IOException {
         return switch (search(target.at())) {
             case Found found -> found(target, found);
-            case TimeSearch.Ambiguous answer -> ambiguous(target.at(), answer);
+            case TimeSearch.Ambiguous answer -> inDoubt(target, answer);
+            case Outside outside when isRestorableBetween(outside) ->
+                    betweenSnapshots(target, outside);
             case Outside(var before, var after) ->
                     new Unreachable(
                             Failure.TARGET_UNREACHABLE,
@@ -373,6 +420,40 @@ public record RestorePointResolver(
                             before,
                             after);
         };
+    }
+
+    private boolean isRestorableBetween(Outside points) {
+        Optional<NearestPoint> before = points.before();
+        Optional<NearestPoint> after = points.after();
+        if (before.isEmpty() || after.isEmpty()) {
+            return false;
+        }
+        LineageId lineage = before.get().lineage();
+        return lineage.equals(after.get().lineage())
+                && before.get().revision() < after.get().revision()
+                && catalog.window()
+                        .find(lineage, before.get().revision())
+                        .filter(range -> range.contains(after.get().revision()))
+                        .isPresent();
+    }
+
+    /// Resolves a time whose changes are only in the history of the later snapshot.
+    private Resolution betweenSnapshots(RestoreTarget.Time target, Outside points)
+            throws IOException {
+        NearestPoint before = points.before().orElseThrow();
+        NearestPoint after = points.after().orElseThrow();
+        var bounds = new TimeBounds(before.at().orElseThrow(), after.at().orElseThrow());
+        var candidates = new RevisionRange(before.lineage(), before.revision(), after.revision());
+        if (!bounds.isExact()) {
+            return inDoubt(target, TimeSearch.Ambiguous.within(candidates, bounds));
+        }
+        long revision =
+                target.reading() == RestoreTarget.Reading.LATEST
+                        ? after.revision()
+                        : before.revision();
+        String explanation =
+                "%s resolves to revision %d.".formatted(Text.exactTime(target.at()), revision);
+        return at(target, before.lineage(), revision, List.of(explanation));
     }
 
     /// Returns a clause for a time that has not come yet, which usually has the wrong time zone.

@@ -26,7 +26,7 @@ public sealed interface RestoreTarget {
     /// The state immediately after a revision.
     ///
     /// @param revision at least 1
-    /// @param lineage empty for the most recent lineage that has the revision
+    /// @param lineage may be empty if all lineages that have the revision have the same data there
     record Revision(long revision, Optional<LineageId> lineage) implements RestoreTarget {
         public Revision(long revision) {
             this(revision, Optional.empty());
@@ -36,7 +36,21 @@ public sealed interface RestoreTarget {
     /// The state at a time, including all changes that the archiver had received by then.
     ///
     /// @param text the time as the user typed it
-    record Time(Instant at, String text) implements RestoreTarget {}
+    record Time(Instant at, String text, Reading reading) implements RestoreTarget {
+        public Time(Instant at, String text) {
+            this(at, text, Reading.EXACT);
+        }
+    }
+
+    /// What a time means if it may mean several revisions.
+    enum Reading {
+        /// The time is refused.
+        EXACT,
+        /// The lowest revision, for the start of a window whose changes are only listed.
+        EARLIEST,
+        /// The highest revision, for the end of such a window.
+        LATEST
+    }
 
     /// The state immediately before the last deletion of a key.
     ///
@@ -51,7 +65,7 @@ public sealed interface RestoreTarget {
             case File(var path) -> path.toString();
             case Revision(var revision, var lineage) ->
                     lineage.map(of -> of + "@" + revision).orElse(Long.toString(revision));
-            case Time(_, var text) -> text;
+            case Time(_, var text, _) -> text;
             case BeforeDelete(var key, var before) ->
                     KeyText.of(key)
                             + before.map(time -> ", deleted before " + time.text()).orElse("");

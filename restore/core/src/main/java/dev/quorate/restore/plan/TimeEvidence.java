@@ -3,8 +3,10 @@ package dev.quorate.restore.plan;
 import dev.quorate.Clock;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
+import dev.quorate.backup.inspect.TimeBounds;
 import dev.quorate.backup.log.LogCatalog.Entry;
 
 import java.io.IOException;
@@ -34,7 +36,11 @@ final class TimeEvidence {
     /// show that, but a time service corrects a clock within minutes.
     private static final Duration WRONG_CLOCK_MAX = Duration.ofHours(1);
 
+    /// A smaller jump back makes only the times ambiguous that the clock showed twice.
+    private static final Duration SMALL_JUMP_MAX = Duration.ofSeconds(10);
+
     private final List<Entry> segments;
+    private final List<Backup> bases;
     private final LogSearch log;
     private final Instant time;
     private final Instant now;
@@ -48,7 +54,9 @@ final class TimeEvidence {
     private final NavigableMap<Long, RevisionTime> known = new TreeMap<>();
     private final Set<Entry> read = new HashSet<>();
 
-    private TimeEvidence(List<Entry> segments, LogSearch log, Instant time, Instant now) {
+    private TimeEvidence(
+            List<Entry> segments, List<Backup> bases, LogSearch log, Instant time, Instant now) {
+        this.bases = bases;
         this.segments = segments;
         this.log = log;
         this.time = time;
@@ -61,8 +69,9 @@ final class TimeEvidence {
     static TimeEvidence read(
             RestorableCatalog catalog, LineageId lineage, LogSearch log, Instant time, Instant now)
             throws IOException {
-        var evidence = new TimeEvidence(catalog.segments(lineage), log, time, now);
-        for (var backup : catalog.bases(lineage)) {
+        var evidence =
+                new TimeEvidence(catalog.segments(lineage), catalog.bases(lineage), log, time, now);
+        for (var backup : evidence.bases) {
             // Higher revisions were written while the snapshot was taken.
             long barrier = backup.manifest().source().barrierRevision();
             evidence.snapshots.merge(
@@ -119,6 +128,7 @@ final class TimeEvidence {
     private boolean isBoundary(RevisionTime one, RevisionTime next) {
         return isReceived(one) != isReceived(next)
                 || isLater(one) != isLater(next)
+                || one.bounds().leavesInDoubt(time) != next.bounds().leavesInDoubt(time)
                 || runsBackward(one.notAfter(), next.notAfter())
                 || runsBackward(one.notBefore(), next.notBefore())
                 || snapshots.containsKey(one.revision());
@@ -178,6 +188,38 @@ final class TimeEvidence {
         long byArchive = firstLater().map(later -> later.revision() - 1).orElse(known.lastKey());
         Long bySnapshot = laterSnapshots.ceiling(certain);
         return bySnapshot == null ? byArchive : Math.min(byArchive, bySnapshot);
+    }
+
+    /// Returns the bounds of the first archived change in a range that cannot be placed before or
+    /// after the time. It need not be the first of the range: an archiver may stop just after it
+    /// has received a change.
+    Optional<TimeBounds> firstInDoubt(long first, long last) throws IOException {
+        if (last < first) {
+            return Optional.empty();
+        }
+        for (long revision : List.copyOf(known.subMap(first, true, last, true).keySet())) {
+            TimeBounds bounds = narrowedBySnapshots(timeOf(revision));
+            if (bounds.leavesInDoubt(time)) {
+                return Optional.of(bounds);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /// Moves the bounds of a change to the snapshots around the time that lack it or have it.
+    private TimeBounds narrowedBySnapshots(RevisionTime change) {
+        Instant notBefore = change.notBefore();
+        Instant notAfter = change.notAfter();
+        for (Backup base : bases) {
+            Instant takenAt = base.manifest().takenAt();
+            boolean hasChange = base.manifest().revision() >= change.revision();
+            if (hasChange && takenAt.isAfter(time)) {
+                notAfter = Collections.min(List.of(notAfter, takenAt));
+            } else if (!hasChange && !takenAt.isAfter(time)) {
+                notBefore = Collections.max(List.of(notBefore, takenAt));
+            }
+        }
+        return new TimeBounds(notBefore, notAfter);
     }
 
     /// Returns the first segment that has this revision or a higher one.
@@ -264,7 +306,7 @@ final class TimeEvidence {
         Instant highest = Instant.MIN;
         for (RevisionTime change : known.values()) {
             highest = Collections.max(List.of(highest, change.notBefore()));
-            if (Duration.between(change.notAfter(), highest).compareTo(TimeSearch.DOUBT_MAX) <= 0) {
+            if (Duration.between(change.notAfter(), highest).compareTo(SMALL_JUMP_MAX) <= 0) {
                 continue;
             }
             // The jump is somewhere between these two, unless their segment was read.

@@ -8,7 +8,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Explains which revision a time resolved to, and how certain that is.
+/// Explains which revision a time resolved to.
 final class TimeExplanation {
     private TimeExplanation() {}
 
@@ -27,11 +27,6 @@ final class TimeExplanation {
                         text.add(
                                 "The next change, revision %d, was committed %s."
                                         .formatted(next.revision(), between(next))));
-        if (found.possible() > 0) {
-            text.add(
-                    "%s may also have been committed by then, but only a later time is recorded."
-                            .formatted(Text.count(found.possible(), "later revision")));
-        }
         found.jump()
                 .ifPresent(jump ->
                         text.add(

@@ -5,12 +5,12 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.history.LiveRevision;
-import dev.quorate.backup.inspect.KeyEvent;
+import dev.quorate.backup.inspect.TimeBounds;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -26,45 +26,33 @@ record TimeSearch(
         LogSearch log,
         Optional<LiveRevision> live,
         InstantSource clock) {
-    static final Duration DOUBT_MAX = KeyEvent.DOUBT_MAX;
-
     private static final String CLOCK_JUMPED = "the daemon's clock has jumped";
 
     sealed interface Answer {}
 
     /// @param last the time of the revision, if the archive records it
     /// @param next the first revision that had not been received yet
-    /// @param possible the number of later revisions that may also have been committed by then
+    /// @param doubt present if a later change may have been committed by then, and cannot be placed
     /// @param jump evidence that the clock may have been wrong at that time
     record Found(
             LineageId lineage,
             long revision,
             Optional<RevisionTime> last,
             Optional<RevisionTime> next,
-            long possible,
+            Optional<Ambiguous> doubt,
             Optional<TimeEvidence.Jump> jump)
-            implements Answer {
-        /// Returns whether the next change may be before the time, and its own time is not known to
-        /// within [#DOUBT_MAX].
-        boolean isVague() {
-            return possible > 0
-                    && next.filter(change ->
-                                    change.notBefore().plus(DOUBT_MAX).isBefore(change.notAfter()))
-                            .isPresent();
-        }
-
-        Ambiguous asAmbiguous() {
-            RevisionTime change = next.orElseThrow();
-            return new Ambiguous(
-                    new RevisionRange(lineage, revision, revision + possible),
-                    "the archive has no exact times from %s to %s, as when the daemon is down"
-                            .formatted(
-                                    Text.time(change.notBefore()), Text.time(change.notAfter())));
-        }
-    }
+            implements Answer {}
 
     /// @param cause a clause
-    record Ambiguous(RevisionRange candidates, String cause) implements Answer {}
+    record Ambiguous(RevisionRange candidates, String cause) implements Answer {
+        static Ambiguous within(RevisionRange candidates, TimeBounds bounds) {
+            return new Ambiguous(
+                    candidates,
+                    "the backups have no exact times from %s to %s, as when the daemon is down"
+                            .formatted(
+                                    Text.time(bounds.notBefore()), Text.time(bounds.notAfter())));
+        }
+    }
 
     record Outside(Optional<NearestPoint> before, Optional<NearestPoint> after) implements Answer {}
 
@@ -126,13 +114,11 @@ record TimeSearch(
                 revision < segment.get().first()
                         ? point.flatMap(Point::moment)
                         : Optional.of(evidence.timeOf(revision));
-        return new Found(
-                lineage,
-                revision,
-                last,
-                Optional.of(next),
-                evidence.lastPossible(revision) - revision,
-                evidence.firstJump());
+        var candidates = new RevisionRange(lineage, revision, evidence.lastPossible(revision));
+        Optional<Ambiguous> doubt =
+                evidence.firstInDoubt(revision + 1, candidates.last())
+                        .map(bounds -> Ambiguous.within(candidates, bounds));
+        return new Found(lineage, revision, last, Optional.of(next), doubt, evidence.firstJump());
     }
 
     /// At the end of the archive or before a gap, only a later point with the same revision shows
@@ -150,10 +136,11 @@ record TimeSearch(
         long revision = last.get().revision();
         boolean unchanged =
                 points(lineage)
-                                .filter(point -> point.at().isAfter(time))
+                                .filter(point -> point.confirms(time))
                                 .anyMatch(point -> point.revision() == revision)
                         || asked.filter(LiveRevision::certain)
-                                .filter(now -> now.revision() == revision)
+                                .filter(now ->
+                                        now.revision() == revision || now.atStart() == revision)
                                 .filter(now -> !time.isAfter(now.at()))
                                 .isPresent();
         return unchanged
@@ -162,7 +149,7 @@ record TimeSearch(
                         revision,
                         last.get().moment(),
                         Optional.empty(),
-                        0,
+                        Optional.empty(),
                         evidence.firstJump())
                 : outside(lineage, time);
     }
@@ -203,6 +190,13 @@ record TimeSearch(
     }
 
     private record Point(long revision, Instant at, Optional<RevisionTime> moment) {
+        /// Returns whether the cluster had no later revision at a time. Of the two kinds of points,
+        /// only a snapshot shows that for its own time.
+        boolean confirms(Instant time) {
+            return at.isAfter(time)
+                    || (moment.isEmpty() && at.equals(time.truncatedTo(ChronoUnit.MILLIS)));
+        }
+
         NearestPoint nearest(LineageId lineage) {
             return new NearestPoint(lineage, revision, Optional.of(at));
         }

@@ -4,6 +4,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.TransferListener;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.history.SnapshotDigests;
 import dev.quorate.backup.history.UnrecordedForks.Scratch;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
@@ -11,8 +12,10 @@ import dev.quorate.backup.log.LogCatalog.Unusable;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.mvcc.KeyFilter;
+import dev.quorate.backup.snapshot.mvcc.KeyspaceDigest;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.manager.host.local.ScratchDirectory;
+import dev.quorate.restore.plan.DigestSearch;
 import dev.quorate.restore.plan.LogSearch;
 import dev.quorate.restore.plan.Resolution;
 import dev.quorate.restore.plan.RestorableCatalog;
@@ -25,6 +28,7 @@ import java.nio.file.Files;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -66,17 +70,44 @@ public record RestoreRepository(
     }
 
     public SnapshotHistorySearch snapshotSearch(Scratch scratch) {
-        return (snapshot, key) -> generations(snapshot, key, scratch.create());
+        return (snapshot, key) ->
+                read(snapshot, scratch.create(), file -> Generation.of(file.entries(), key));
     }
 
-    private List<Generation> generations(Manifest snapshot, byte[] key, ScratchDirectory scratch)
+    public DigestSearch digestSearch(Scratch scratch) {
+        return chain -> digest(chain, scratch.create());
+    }
+
+    private OptionalLong digest(RestoreChain chain, ScratchDirectory scratch) throws IOException {
+        if (!chain.segments().isEmpty()) {
+            return log.digestAt(chain.segments().getLast(), chain.revision(), scratch);
+        }
+        try {
+            return read(chain.base().manifest(), scratch, file -> digest(file, chain.revision()));
+        } catch (OperatorException _) {
+            // A restore that names this lineage reports why its snapshot cannot be read.
+            return OptionalLong.empty();
+        }
+    }
+
+    private static OptionalLong digest(SnapshotFile file, long revision) throws IOException {
+        try (var digest = new KeyspaceDigest(file.seed())) {
+            return OptionalLong.of(new SnapshotDigests(file, digest).advanceTo(revision));
+        }
+    }
+
+    private interface SnapshotQuery<T> {
+        T answer(SnapshotFile file) throws IOException;
+    }
+
+    private <T> T read(Manifest snapshot, ScratchDirectory scratch, SnapshotQuery<T> query)
             throws IOException {
         scratch.requireSpace(snapshot.raw().bytes() - backups.reader().reuse().bytes());
         var file = scratch.newFile();
         try {
             backups.reader().stage(snapshot, file, TransferListener.none());
             try (var database = SnapshotFile.open(file)) {
-                return Generation.of(database.entries(), key);
+                return query.answer(database);
             }
         } finally {
             Files.deleteIfExists(file);

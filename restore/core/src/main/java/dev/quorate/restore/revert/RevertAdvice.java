@@ -5,11 +5,14 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
+import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
-import dev.quorate.backup.inspect.KeyEvent;
+import dev.quorate.backup.inspect.TimeBounds;
 import dev.quorate.backup.inspect.TimelinePart;
+import dev.quorate.restore.plan.SharedRevision;
 
 import java.util.List;
+import java.util.Optional;
 
 /// Builds the commands and the refusals of one revert. The commands name revisions, because a time
 /// such as `now` would mean others later.
@@ -95,18 +98,45 @@ public record RevertAdvice(RevertCommands commands, RevertWindow named, boolean 
             List<RevisionRange> narrowest, RevisionRange widest, boolean backUpFirst) {
         Remedy remedy = backUpFirst ? Subcommand.BACKUP_NOW.on(cluster()) : Remedy.NONE;
         remedy = remedy.then(log(widest).comment("shows the changes"));
-        Remedy wide = revert(widest).comment("the widest window");
-        if (!narrowest.isEmpty()) {
+        if (narrowest.isEmpty()) {
+            remedy =
+                    remedy.then(
+                            revert(widest)
+                                    .comment("the widest window; the narrowest has no changes"));
+        } else {
             remedy =
                     remedy.then(revert(narrowest.getFirst()).comment("the narrowest window"))
-                            .or(wide);
-        } else {
-            remedy = remedy.then(wide);
+                            .or(revert(widest).comment("the widest window"));
         }
         return ErrorCode.TIME_AMBIGUOUS.error(
                 "cannot tell which changes of %s are within the window: their times are not known to %s, as when the daemon is down or its clock has jumped"
-                        .formatted(widest.text(), Text.age(KeyEvent.DOUBT_MAX)),
+                        .formatted(widest.text(), Text.age(TimeBounds.DOUBT_MAX)),
                 remedy);
+    }
+
+    /// Only the changes in the running cluster's history can be reverted, so the other lineages get
+    /// the command that lists theirs.
+    ///
+    /// @param live the revision of the running cluster
+    public OperatorException ambiguous(
+            RevertWindow.Revisions window,
+            SharedRevision.Doubt doubt,
+            RunningHistory running,
+            long live) {
+        Remedy reverts = Remedy.NONE;
+        Remedy listings = Remedy.NONE;
+        for (LineageId lineage : doubt.lineages()) {
+            var range = new RevisionRange(lineage, window.first(), window.last());
+            var inLineage =
+                    new RevertWindow.Revisions(Optional.of(lineage), range.first(), range.last());
+            if (running.place(inLineage, live).isPresent()) {
+                reverts = reverts.then(revert(range).comment("in the cluster's present history"));
+            } else {
+                listings =
+                        listings.then(log(range).comment("shows changes that cannot be reverted"));
+            }
+        }
+        return ErrorCode.REVISION_AMBIGUOUS.error(doubt.problem(), listings.then(reverts));
     }
 
     OperatorException tooManyKeys(long keysMax) {

@@ -6,12 +6,11 @@ import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.history.RecordedState;
 import dev.quorate.backup.history.StoredHistory;
-import dev.quorate.backup.inspect.KeyEvent;
+import dev.quorate.backup.inspect.TimeBounds;
 import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.restore.plan.NearestPoint;
 import dev.quorate.restore.plan.RestorePointResolver.RevisionsAt;
 
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -39,17 +38,22 @@ public record RunningHistory(List<RevisionRange> parts) {
                 branch.states(current).stream().mapToLong(RecordedState::revision).max().orElse(1);
         Set<LineageId> seen = new HashSet<>();
         while (seen.add(lineage)) {
-            Optional<LineageOrigin> origin =
-                    branch.lineages().manifest(lineage).flatMap(LineageManifest::origin);
-            if (origin.isEmpty()) {
+            Optional<LineageManifest> manifest = branch.lineages().manifest(lineage);
+            if (manifest.flatMap(LineageManifest::origin).isEmpty()) {
                 parts.addFirst(new RevisionRange(lineage, FIRST_CHANGE, last));
                 break;
             }
-            // A restore skips revisions, and the parent's changes with those numbers are discarded.
             long firstKnown =
                     timeline.history(lineage)
                             .map(known -> known.ranges().getFirst().first())
                             .orElse(last + 1);
+            Optional<LineageOrigin> origin = manifest.flatMap(LineageManifest::continued);
+            if (origin.isEmpty()) {
+                // After a rollback, any change of the parent may be one that the cluster has lost.
+                parts.addFirst(new RevisionRange(lineage, firstKnown, last));
+                break;
+            }
+            // A restore skips revisions, and the parent's changes with those numbers are discarded.
             parts.addFirst(
                     new RevisionRange(
                             lineage, Math.max(firstKnown, origin.get().revision() + 1), last));
@@ -65,6 +69,11 @@ public record RunningHistory(List<RevisionRange> parts) {
     /// Returns the part of the running cluster's own lineage.
     public RevisionRange current() {
         return parts.getLast();
+    }
+
+    /// Returns whether some revisions of a lineage lead to the running cluster.
+    public boolean includes(LineageId lineage) {
+        return parts.stream().anyMatch(part -> part.lineage().equals(lineage));
     }
 
     /// Returns the revisions in the backups that follow one.
@@ -114,8 +123,7 @@ public record RunningHistory(List<RevisionRange> parts) {
     /// Places two times. Returns empty unless all that they may mean is in one part.
     ///
     /// @param now the running cluster's revision, which was read after the window's end
-    public Optional<WindowBounds> place(
-            RevertWindow.Times times, RevisionsAt start, RevisionsAt end, NearestPoint now) {
+    public Optional<WindowBounds> place(RevisionsAt start, RevisionsAt end, NearestPoint now) {
         NearestPoint empty =
                 new NearestPoint(parts.getFirst().lineage(), FIRST_CHANGE - 1, Optional.empty());
         NearestPoint startLow = atMost(start.lowest().orElse(empty), now);
@@ -123,11 +131,11 @@ public record RunningHistory(List<RevisionRange> parts) {
         NearestPoint endLow = atMost(end.lowest().orElse(empty), now);
         NearestPoint endHigh = atMost(end.highest().orElse(now), now);
 
-        // A snapshot just before the start or just after the end marks it well enough.
-        if (startLow.at().filter(at -> isClose(at, times.since())).isPresent()) {
+        // Changes that only a snapshot has are inside, if their times are close enough to the end.
+        if (isExact(startLow, startHigh)) {
             startHigh = startLow;
         }
-        if (endHigh.at().filter(at -> isClose(times.until(), at)).isPresent()) {
+        if (isExact(endLow, endHigh)) {
             endLow = endHigh;
         }
 
@@ -152,8 +160,11 @@ public record RunningHistory(List<RevisionRange> parts) {
                 : point;
     }
 
-    private static boolean isClose(Instant earlier, Instant later) {
-        return !earlier.plus(KeyEvent.DOUBT_MAX).isBefore(later);
+    /// Returns whether the changes between two points can be placed.
+    private static boolean isExact(NearestPoint low, NearestPoint high) {
+        return low.at().isPresent()
+                && high.at().isPresent()
+                && new TimeBounds(low.at().get(), high.at().get()).isExact();
     }
 
     private boolean holds(RevisionRange part, RevisionRange range, long live) {

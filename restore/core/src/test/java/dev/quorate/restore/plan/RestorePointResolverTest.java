@@ -37,6 +37,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 class RestorePointResolverTest {
     private static final SigningKey OURS = SigningKey.create();
@@ -145,6 +146,7 @@ class RestorePointResolverTest {
                     throw new AssertionError("there is no log");
                 }),
                 (_, _) -> List.of(),
+                _ -> OptionalLong.empty(),
                 Optional.empty(),
                 InstantSource.system());
     }
@@ -244,6 +246,7 @@ class RestorePointResolverTest {
                         among.catalog().withLog(log),
                         among.log(),
                         among.bases(),
+                        among.digests(),
                         Optional.empty(),
                         among.clock());
 
@@ -382,7 +385,12 @@ class RestorePointResolverTest {
 
         var choice =
                 new RestorePointResolver(
-                                among.catalog(), among.log(), among.bases(), live, among.clock())
+                                among.catalog(),
+                                among.log(),
+                                among.bases(),
+                                among.digests(),
+                                live,
+                                among.clock())
                         .resolve(new RestoreTarget.Snapshot(suspect.id().toString()))
                         .orThrow();
 

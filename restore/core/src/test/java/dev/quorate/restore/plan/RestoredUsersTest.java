@@ -23,6 +23,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /// Tests which users and roles a target gets, and what the plan says about them.
 class RestoredUsersTest {
@@ -54,6 +55,7 @@ class RestoredUsersTest {
                 catalog,
                 stored.search(catalog.log()),
                 (_, _) -> List.of(),
+                _ -> OptionalLong.empty(),
                 Optional.empty(),
                 InstantSource.system());
     }

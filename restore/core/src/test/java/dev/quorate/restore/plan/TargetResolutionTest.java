@@ -8,13 +8,16 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.history.LiveRevision;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.MissingRange;
 import dev.quorate.backup.repository.FaultyObjectStore;
 import dev.quorate.backup.repository.Stores;
+import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.plan.Resolution.Unreachable;
 
@@ -33,6 +36,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /// Tests resolving targets to revisions and restore chains.
 class TargetResolutionTest {
@@ -125,6 +129,7 @@ class TargetResolutionTest {
                         shelf.restorableCatalog().withLog(log),
                         shelf.search(log),
                         (_, _) -> List.of(),
+                        _ -> OptionalLong.empty(),
                         Optional.empty(),
                         InstantSource.system());
 
@@ -280,16 +285,90 @@ class TargetResolutionTest {
         assertThat(choice.revision()).isEqualTo(revision);
     }
 
+    @ParameterizedTest
+    @CsvSource({"1000, true", "3000, true", "3001, false", "5000, false"})
+    void placesAChangeWhoseBoundsAreWithinThreeSeconds(long millis, boolean placed)
+            throws Exception {
+        Instant stop = TestRepository.received(11);
+        shelf.base(10);
+        shelf.recorded(11, 11, stop, stop.plusMillis(millis));
+        shelf.segment(11, 15);
+
+        var outcome = shelf.resolver(Optional.empty()).resolve(at(stop.plusMillis(500)));
+
+        assertThat(outcome instanceof Resolution.Chosen).isEqualTo(placed);
+        assertThat(chosen(at(stop)).revision()).isEqualTo(10);
+        assertThat(chosen(at(stop.plusMillis(millis))).revision()).isEqualTo(11);
+    }
+
+    /// The archiver stopped after it had received revision 12, and before its next poll.
     @Test
-    void reportsRevisionsThatMayAlsoPrecedeTime() throws Exception {
+    void refusesATimeIfAChangeAfterTheNextIsInDoubt() throws Exception {
+        Instant polled = TestRepository.received(12);
+        shelf.base(10);
+        shelf.recorded(12, 12, polled, polled.plusMillis(900));
+        shelf.recorded(13, 14, polled, polled.plusSeconds(6));
+        shelf.segment(11, 20);
+
+        var refused = unreachable(at(polled.plusMillis(500)));
+
+        assertThat(refused.code()).isEqualTo(ErrorCode.TIME_AMBIGUOUS);
+        assertThat(refused.exception().remedy().text())
+                .contains("--revisions 12-14", "--to-revision 11  #", "--to-revision 14  #");
+    }
+
+    @Test
+    void closeSnapshotsPlaceChangesThatWereArchivedLate() throws Exception {
+        Instant time = TestRepository.received(20);
+        shelf.base(10);
+        shelf.recorded(11, 15, TestRepository.received(10), TestRepository.received(30));
+        shelf.segment(11, 15);
+        shelf.base(shelf.manifest(TestRepository.LINEAGE, 12, -1, time.minusSeconds(1)));
+        shelf.base(shelf.manifest(TestRepository.LINEAGE, 13, -1, time.plusSeconds(1)));
+
+        assertThat(chosen(at(time)).revision()).isEqualTo(12);
+        assertThat(unreachable(at(time.plusSeconds(2))).code()).isEqualTo(ErrorCode.TIME_AMBIGUOUS);
+    }
+
+    @Test
+    void timeBetweenSnapshotsHasTheSameLimit() throws Exception {
+        Instant first = TestRepository.received(10);
+        shelf.base(10);
+        shelf.base(shelf.manifest(TestRepository.LINEAGE, 12, -1, first.plusSeconds(3)));
+        shelf.base(shelf.manifest(TestRepository.LINEAGE, 14, -1, first.plusSeconds(7)));
+
+        var refused = unreachable(at(first.plusSeconds(4)));
+
+        assertThat(refused.code()).isEqualTo(ErrorCode.TIME_AMBIGUOUS);
+        assertThat(refused.exception().remedy().text())
+                .contains("--to-revision 12  #", "--to-revision 14  #");
+        assertThat(chosen(at(first.plusSeconds(1))).revision()).isEqualTo(10);
+        assertThat(chosen(at(first.plusSeconds(3))).revision()).isEqualTo(12);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"EARLIEST, 10", "LATEST, 15"})
+    void endOfAListingIncludesTheChangesInDoubt(RestoreTarget.Reading reading, long revision)
+            throws Exception {
+        shelf.base(10);
+        shelf.recorded(11, 15, TestRepository.received(10), TestRepository.received(30));
+        shelf.segment(11, 15);
+
+        var choice = chosen(new RestoreTarget.Time(TestRepository.received(20), "", reading));
+
+        assertThat(choice.revision()).isEqualTo(revision);
+        assertThat(choice.explanation()).singleElement().asString().contains("revisions 11 to 15");
+    }
+
+    /// The cluster took another write while the command waited for the archive.
+    @Test
+    void revisionAtTheStartOfTheCommandConfirmsARecentTime() throws Exception {
         shelf.archived();
+        Instant time = TestRepository.received(60).plusSeconds(2);
+        var live = new LiveRevision(61, true, time.plusSeconds(4)).startingAt(60);
 
-        // Revision 34 was committed in the second before it was received.
-        var choice = chosen(at(TestRepository.received(34).minusMillis(500)));
-
-        assertThat(choice.revision()).isEqualTo(33);
-        assertThat(choice.explanation())
-                .anySatisfy(text -> assertThat(text).contains("1 later revision may"));
+        assertThat(shelf.resolver(Optional.of(live)).resolve(at(time)).orThrow().revision())
+                .isEqualTo(60);
     }
 
     /// After an outage, the archiver received changes that the snapshot already contained.
@@ -410,17 +489,49 @@ class TargetResolutionTest {
     }
 
     @Test
-    void usesMostRecentLineageAndExplainsIt() throws Exception {
+    void refusesARevisionOfTwoLineagesThatCannotBeCompared() throws Exception {
         shelf.archived();
         shelf.base(OTHER, 55, 50);
         shelf.segment(OTHER, 56, 80);
 
-        var both = chosen(new RestoreTarget.Revision(58));
-        assertThat(both.lineage()).isEqualTo(OTHER);
-        assertThat(both.explanation().getFirst()).contains("2 lineages");
+        var both = unreachable(new RestoreTarget.Revision(58)).exception();
+        assertThat(both.code()).isEqualTo(ErrorCode.REVISION_AMBIGUOUS);
+        assertThat(both.remedy().text())
+                .contains(
+                        "--to-revision " + OTHER + "@58",
+                        "--to-revision " + TestRepository.LINEAGE + "@58");
         var older = chosen(new RestoreTarget.Revision(45));
         assertThat(older.lineage()).isEqualTo(TestRepository.LINEAGE);
         assertThat(older.explanation().getFirst()).contains("not the most recent");
+    }
+
+    @Test
+    void acceptsARevisionThatARestoredLineageHasInherited() throws Exception {
+        shelf.archived();
+        var origin = new LineageOrigin("dev", TestRepository.LINEAGE, 55);
+        var incarnation = new Incarnation("restored");
+        var restored = LineageId.of(0xc2, incarnation);
+        shelf.base(restored, 80, 40);
+        shelf.lineages.add(
+                new LineageManifest(
+                        restored,
+                        incarnation,
+                        restored.clusterId(),
+                        Optional.of(origin),
+                        TestRepository.received(61)));
+
+        assertThat(chosen(new RestoreTarget.Revision(55)).lineage()).isEqualTo(restored);
+        assertThat(unreachable(new RestoreTarget.Revision(56)).code())
+                .isEqualTo(ErrorCode.REVISION_AMBIGUOUS);
+    }
+
+    @Test
+    void anotherLineageDoesNotStandInForARevisionInAGap() throws Exception {
+        shelf.withAGap();
+        shelf.base(OTHER, 60, 22);
+
+        assertThat(unreachable(new RestoreTarget.Revision(25)).code())
+                .isEqualTo(ErrorCode.REVISION_AMBIGUOUS);
     }
 
     @Test

@@ -373,6 +373,7 @@ public final class TestRepository implements AutoCloseable {
                 restorableCatalog,
                 search(restorableCatalog.log()),
                 bases,
+                _ -> OptionalLong.empty(),
                 live,
                 InstantSource.system());
     }

@@ -39,6 +39,7 @@ record RestoreInputs(
                 catalog,
                 archive().logSearch(() -> scratch),
                 archive().snapshotSearch(() -> scratch),
+                archive().digestSearch(() -> scratch),
                 Optional.empty(),
                 InstantSource.system());
     }

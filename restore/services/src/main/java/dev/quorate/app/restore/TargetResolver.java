@@ -58,11 +58,8 @@ public final class TargetResolver {
                         "%s; to use its newer backups, pass the newest --recovery-kit, or the fingerprint that it printed with --trust"
                                 .formatted(text)));
         try (var _ = progress.task("Checking the running cluster")) {
-            // The last deletion may be only seconds old.
             Optional<Long> atStart =
-                    target instanceof RestoreTarget.BeforeDelete
-                            ? history.awaitArchive()
-                            : Optional.empty();
+                    needsNewestChanges(history, target) ? history.awaitArchive() : Optional.empty();
             this.branch = selectBranch(history, target);
             Optional<LiveRevision> present =
                     seen.isPresent()
@@ -85,6 +82,17 @@ public final class TargetResolver {
             TrustedHistory history, RestoreTarget target, ProgressListener progress)
             throws IOException, InterruptedException {
         return new TargetResolver(history, target, Optional.empty(), progress);
+    }
+
+    /// Returns whether the target may depend on changes that a running archiver has yet to store.
+    /// The last deletion may be only seconds old, and so may a time.
+    private static boolean needsNewestChanges(TrustedHistory history, RestoreTarget target) {
+        if (target instanceof RestoreTarget.Time time) {
+            return !time.at().isAfter(history.clock().instant())
+                    && history.all().log().segments().stream()
+                            .noneMatch(entry -> entry.segment().lastNotBefore().isAfter(time.at()));
+        }
+        return target instanceof RestoreTarget.BeforeDelete;
     }
 
     /// A snapshot alone is always restorable, so it needs no branch.
@@ -289,6 +297,7 @@ public final class TargetResolver {
                 catalog,
                 repository().logSearch(history::scratch),
                 repository().snapshotSearch(history::scratch),
+                repository().digestSearch(history::scratch),
                 live,
                 history.clock());
     }

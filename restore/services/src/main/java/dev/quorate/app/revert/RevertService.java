@@ -53,13 +53,11 @@ public final class RevertService {
         try (var transfer = progress.transfer();
                 var changed =
                         new ChangedKeys(history.name(), selection, window, history.scratch())) {
-            var resolver =
-                    new WindowResolver(
-                            history,
-                            RevertCommands.of(history.name(), selection),
-                            window,
-                            progress,
-                            transfer);
+            RevertCommands commands = RevertCommands.of(history.name(), selection);
+            var resolver = new WindowResolver(history, commands, window, progress, transfer);
+            if (resolver.hasEndInDoubt(window) && history.awaitArchive().isPresent()) {
+                resolver = new WindowResolver(history, commands, window, progress, transfer);
+            }
             long end = resolver.running().current().last();
             // The backups stand in for the cluster, so a window that ends later ends with them.
             WindowBounds bounds = resolver.resolve(window, end, Instant.MIN);
@@ -68,7 +66,8 @@ public final class RevertService {
             reader.readWindow();
             Optional<ChangeSpan> span = reader.requireExact();
             Remedy command =
-                    span.map(found -> resolver.advice().revert(found.revisions()))
+                    span.map(ChangeSpan::revisions)
+                            .map(resolver.advice()::revert)
                             .orElse(Remedy.NONE);
             return new Survey(span, changed.effects(), resolver.reaches(window), command);
         }

@@ -4,7 +4,6 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
-import dev.quorate.Text;
 import dev.quorate.TransferListener;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.TrustedHistory;
@@ -28,7 +27,6 @@ import dev.quorate.restore.revert.WindowBounds;
 import dev.quorate.restore.revert.WindowReader;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongPredicate;
@@ -48,9 +46,6 @@ record WindowPipeline(
         RevertWindow named,
         ChangeCollector changed,
         ProgressListener progress) {
-    /// A running archiver knows the time of a change to about a second.
-    private static final Duration USUAL_DOUBT = Duration.ofSeconds(2);
-
     /// What is known about the history, beside the changes in the collector.
     ///
     /// @param window the selected changes; empty if there are none
@@ -69,25 +64,10 @@ record WindowPipeline(
             try (var transfer = progress.transfer()) {
                 evidence = readHistory(transfer);
             }
-            evidence.window().ifPresent(this::warnOfEarlierChanges);
             if (changed.needsValuesBefore()) {
                 readValuesBefore(evidence.window().orElseThrow().revisions());
             }
             return evidence;
-        }
-    }
-
-    /// A change is placed by the time at which the archiver received it, which may be up to 10
-    /// seconds late.
-    private void warnOfEarlierChanges(ChangeSpan span) {
-        if (!(named instanceof RevertWindow.Times times) || span.notBefore().isEmpty()) {
-            return;
-        }
-        Duration early = Duration.between(span.notBefore().get(), times.since());
-        if (early.compareTo(USUAL_DOUBT) > 0) {
-            progress.warning(
-                    "the first selected changes may have been made up to %s before --since, because the backups have no exact times for them; check them in the plan"
-                            .formatted(Text.duration(early)));
         }
     }
 
@@ -104,7 +84,7 @@ record WindowPipeline(
         }
 
         var resolver = new WindowResolver(history, commands, named, progress, transfer);
-        if (!resolver.reaches(window) && awaitArchive()) {
+        if ((!resolver.reaches(window) || resolver.hasEndInDoubt(window)) && awaitArchive()) {
             resolver = new WindowResolver(history, commands, named, progress, transfer);
         }
         long now = cluster.revision().revision();

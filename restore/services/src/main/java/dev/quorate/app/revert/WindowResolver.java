@@ -18,6 +18,7 @@ import dev.quorate.restore.plan.NearestPoint;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestorePointResolver.RevisionsAt;
 import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.plan.SharedRevision;
 import dev.quorate.restore.revert.ChangeCollector;
 import dev.quorate.restore.revert.RevertAdvice;
 import dev.quorate.restore.revert.RevertCommands;
@@ -29,7 +30,9 @@ import dev.quorate.restore.revert.WindowReader;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// Resolves a window to revisions of the running cluster's history, from one listing of the
@@ -43,6 +46,9 @@ final class WindowResolver {
     private final KeyHistory keys;
     private final RunningHistory running;
     private final RevertAdvice advice;
+
+    /// A cache, because each search for a time downloads segments.
+    private final Map<Instant, RevisionsAt> searched = new HashMap<>();
 
     WindowResolver(
             TrustedHistory history,
@@ -83,23 +89,48 @@ final class WindowResolver {
     boolean reaches(RevertWindow window) throws IOException {
         return switch (window) {
             case RevertWindow.Times times ->
-                    !times.untilNow()
-                            && targets.points().revisionsAt(times.until()).highest().isPresent();
+                    !times.untilNow() && endOf(times.until()).highest().isPresent();
             case RevertWindow.AfterBackup after -> reaches(timesOf(after, start(after)));
             case RevertWindow.Revisions revisions -> revisions.last() <= running.current().last();
             case RevertWindow.Operation _ -> throw unresolved();
         };
     }
 
+    /// Returns whether an end of a window may mean several revisions. A snapshot can be seconds
+    /// ahead of the archive, which then has their times soon.
+    boolean hasEndInDoubt(RevertWindow window) throws IOException {
+        return switch (window) {
+            case RevertWindow.Times times ->
+                    startOf(times).isRange() || endOf(times.until()).isRange();
+            case RevertWindow.AfterBackup after -> endOf(after.until()).isRange();
+            case RevertWindow.Revisions _, RevertWindow.Operation _ -> false;
+        };
+    }
+
+    /// A change at exactly either end is inside.
+    private RevisionsAt startOf(RevertWindow.Times times) throws IOException {
+        return revisionsAt(times.since().minusNanos(1));
+    }
+
+    /// Output shows the time of a change to the millisecond, and the archive has finer ones.
+    private RevisionsAt endOf(Instant until) throws IOException {
+        return revisionsAt(until.truncatedTo(ChronoUnit.MILLIS).plusNanos(999_999));
+    }
+
+    private RevisionsAt revisionsAt(Instant time) throws IOException {
+        RevisionsAt found = searched.get(time);
+        if (found == null) {
+            found = targets.points().revisionsAt(time);
+            searched.put(time, found);
+        }
+        return found;
+    }
+
     /// @param live the revision of the running cluster
     /// @param liveAt when it was read
     WindowBounds resolve(RevertWindow window, long live, Instant liveAt) throws IOException {
         return switch (window) {
-            case RevertWindow.Times times -> {
-                // A change at exactly either end is inside.
-                RevisionsAt start = targets.points().revisionsAt(times.since().minusNanos(1));
-                yield resolveTimes(times, start, live, liveAt);
-            }
+            case RevertWindow.Times times -> resolveTimes(times, startOf(times), live, liveAt);
             case RevertWindow.AfterBackup after -> {
                 // Only the revision is exact: a snapshot may have changes from after its time.
                 Backup backup = start(after);
@@ -156,25 +187,33 @@ final class WindowResolver {
     private WindowBounds resolveTimes(
             RevertWindow.Times times, RevisionsAt start, long live, Instant liveAt)
             throws IOException {
-        // Output shows the time of a change to the millisecond, and the archive has finer ones.
-        Instant until = times.until().truncatedTo(ChronoUnit.MILLIS).plusNanos(999_999);
-
         var now = new NearestPoint(running.current().lineage(), live, Optional.of(liveAt));
         RevisionsAt end =
                 times.untilNow()
                         ? new RevisionsAt(Optional.of(now), Optional.of(now))
-                        : targets.points().revisionsAt(until);
-        Optional<WindowBounds> bounds = running.place(times, start, end, now);
+                        : endOf(times.until());
+        Optional<WindowBounds> bounds = running.place(start, end, now);
         if (bounds.isEmpty()) {
             long first = start.highest().orElse(now).revision() + 1;
-            throw advice.acrossRestore(
-                    running.within(
-                            first, end.lowest().map(NearestPoint::revision).orElse(0L), live));
+            // The same numbers mean other changes in a lineage that the cluster does not continue.
+            long last =
+                    end.lowest()
+                            .filter(point -> running.includes(point.lineage()))
+                            .map(NearestPoint::revision)
+                            .orElse(0L);
+            throw advice.acrossRestore(running.within(first, last, live));
         }
         return bounds.get();
     }
 
-    private WindowBounds resolveRevisions(RevertWindow.Revisions revisions, long live) {
+    private WindowBounds resolveRevisions(RevertWindow.Revisions revisions, long live)
+            throws IOException {
+        if (revisions.lineage().isEmpty()) {
+            Optional<SharedRevision.Doubt> doubt = targets.points().doubtAbout(revisions.last());
+            if (doubt.isPresent()) {
+                throw advice.ambiguous(revisions, doubt.get(), running, live);
+            }
+        }
         Optional<WindowBounds> bounds = running.place(revisions, live);
         if (bounds.isPresent()) {
             return bounds.get();

@@ -15,6 +15,7 @@ import dev.quorate.backup.log.segment.LogPosition;
 import dev.quorate.backup.snapshot.SnapshotBuilder;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.WatchClient;
+import dev.quorate.restore.plan.RestoreTarget;
 
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
@@ -255,6 +256,82 @@ class HistoryScenariosTest {
         assertThat(production.lineage().orElseThrow()).isNotEqualTo(original);
         assertThat(world.branches().all()).isEmpty();
         assertLatestIsDataOf(production, restores());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void refusesExactlyTheRevisionsThatARollbackHasRewritten(boolean archived) throws Exception {
+        writeAndArchive(production, 8);
+        var before = production.etcd.data;
+        long end = production.revision();
+        production.stopDaemon();
+        production.rollBack(5);
+        long shared = production.revision();
+        writeAndArchive(production, archived ? 0 : 7);
+        writeAndArchive(production, archived ? 7 : 0);
+        LineageId present = production.lineage().orElseThrow();
+
+        assertThat(restores().revision(shared).equalsStateOf(before)).isTrue();
+        assertThat(restores().revision(end + 1).equalsStateOf(production.etcd.data)).isTrue();
+        for (long revision : List.of(shared + 1, end)) {
+            assertThatThrownBy(() -> restores().revision(revision))
+                    .hasMessageContainingAll(
+                            "different data", original + "@" + revision, present + "@" + revision);
+            var earlier = new RestoreTarget.Revision(revision, Optional.of(original));
+            assertThat(restores().restore(earlier).equalsStateOf(before)).isTrue();
+        }
+    }
+
+    @Test
+    void restartOfTheDaemonLeavesTheQuietTimeBeforeItExact() throws Exception {
+        writeAndArchive(production, 2);
+        long quiet = production.revision();
+        RestoreTarget whileQuiet = passAnHour();
+        production.archive().pollRevision();
+        production.stopDaemon();
+        production.write(1);
+        RestoreTarget whileDown = passAnHour();
+        production.archive();
+
+        assertThat(restores().restore(whileQuiet).revision()).isEqualTo(quiet);
+        assertRefused(ErrorCode.TIME_AMBIGUOUS, () -> restores().restore(whileDown));
+    }
+
+    @Test
+    void changeBeforeTheFirstPollOfAWatchHasAnExactTime() throws Exception {
+        writeAndArchive(production, 2);
+        long quiet = production.revision();
+        production.stopDaemon();
+        RestoreTarget whileDown = passAnHour();
+        production.archive();
+
+        writeAndArchive(production, 1);
+
+        assertThat(restores().restore(whileDown).revision()).isEqualTo(quiet);
+    }
+
+    @Test
+    void pollsGiveTheTimesOfChangesThatTheWatchDeliversLate() throws Exception {
+        ModelDaemon daemon = production.archive();
+        daemon.pollRevision();
+        production.write(3);
+        long written = production.revision();
+        world.pass(Duration.ofSeconds(1));
+        daemon.pollRevision();
+        RestoreTarget whileLagging = passAnHour();
+        daemon.pollRevision();
+
+        writeAndArchive(production, 1);
+
+        assertThat(restores().restore(whileLagging).revision()).isEqualTo(written);
+    }
+
+    /// Returns the middle of that hour.
+    private RestoreTarget passAnHour() {
+        world.pass(Duration.ofMinutes(30));
+        var middle = new RestoreTarget.Time(world.instant(), "");
+        world.pass(Duration.ofMinutes(30));
+        return middle;
     }
 
     @Test

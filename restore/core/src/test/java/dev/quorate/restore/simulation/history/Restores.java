@@ -142,6 +142,7 @@ record Restores(HistoryWorld world, BackupStore store, StoredHistory history) {
                 catalog(),
                 source.logSearch(() -> world.scratch),
                 source.snapshotSearch(() -> world.scratch),
+                source.digestSearch(() -> world.scratch),
                 live,
                 world);
     }

@@ -170,7 +170,7 @@ final class TargetHistory {
     /// Lets time pass, and notes a moment in it. Each half is longer than half of the doubt that a
     /// restore allows, so the noted state is the only right answer.
     private void pause() throws Exception {
-        Duration half = Duration.ofSeconds(List.of(6, 6, 20, 45, 600).get(random.nextInt(5)));
+        Duration half = Duration.ofSeconds(List.of(2, 6, 20, 45, 600).get(random.nextInt(5)));
         pass(half);
         byTime.put(world.instant(), present());
         pass(half);

@@ -36,7 +36,11 @@ class TargetSimulationTest {
                 1,
                 "users"),
         VAGUE_TIME_ACCEPTED(
-                "RestorePointResolver", "if (found.isVague()) {", "if (false) {", 1, "keys"),
+                "RestorePointResolver",
+                "if (found.doubt().isPresent()) {",
+                "if (false) {",
+                1,
+                "keys"),
         LATEST_SKIPS_FEWER_KEYS(
                 "RestorePointResolver",
                 "fewerKeys = catalog.afterKeyLoss();",
