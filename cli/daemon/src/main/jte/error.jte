@@ -2,4 +2,5 @@
 @param Frame frame
 @param String problem
 @param Remedy remedy
-@template.layout(frame = frame, content = @`@template.problem(problem, remedy)`)
+@param boolean needsSession
+@template.layout(frame = frame, needsSession = needsSession, content = @`@template.problem(problem, remedy)`)

@@ -1,6 +1,7 @@
 @import gg.jte.Content
 @param Frame frame
 @param Content content
+@param boolean needsSession = false
 <!DOCTYPE html>
 <html lang="en">
 <head>
@@ -11,10 +12,11 @@
   <title>${frame.title()} · Quorate</title>
   <link rel="icon" href="/assets/icon.svg">
   <link rel="stylesheet" href="/assets/dashboard.css">
+  <script src="/assets/session.js" defer></script>
   <script src="/assets/htmx.js" defer></script>
   <script src="/assets/dashboard.js" defer></script>
 </head>
-<body>
+<body class="${needsSession ? "needs-session" : null}">
 <svg class="sprites" aria-hidden="true">
   <defs>
     <pattern id="hatch" width="6" height="6" patternUnits="userSpaceOnUse"><path d="M0 6l6-6"/></pattern>

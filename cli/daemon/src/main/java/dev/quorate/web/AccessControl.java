@@ -11,35 +11,57 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// Decides which requests reach the dashboard and the API, and exchanges login links for cookies.
+/// Decides which requests reach the dashboard and the API, and exchanges login links for
+/// sessions.
+///
+/// No cookie grants access, because a browser sends its cookies to every port of a host.
+/// `session.js` keeps the session in the storage of the dashboard's origin, and sends it in a header.
 public record AccessControl(Credentials credentials, Optional<ServerCertificate> certificate) {
     /// As a plain line, the command gets no variables. Only a client that has logged in may learn
     /// where the state is.
     private static final Remedy UI = Remedy.shell(Subcommand.UI.run().text());
 
     private static final Pattern HOST =
-            Pattern.compile("(?:([\\w.-]+)|\\[([0-9a-fA-F:.]+)])(?::([0-9]{1,5}))?");
+            Pattern.compile("(?:([\\w.-]+)|\\[([0-9a-fA-F:.]+)])(?::[0-9]{1,5})?");
     private static final Pattern LOOPBACK =
             Pattern.compile("(?i)localhost|127(\\.[0-9]{1,3}){3}|::1|(0:){7}1");
     private static final String BEARER = "Bearer ";
 
+    /// `Authorization` stays free for the login of a reverse proxy.
+    private static final String SESSION_HEADER = "Quorate-Session";
+
+    /// Hands a new session to `session.js`.
+    private static final String LOGIN_PAGE =
+            """
+            <!DOCTYPE html>
+            <html lang="en">
+            <meta charset="utf-8">
+            <meta name="color-scheme" content="light dark">
+            <meta name="session" content="%s">
+            <title>Logging in · Quorate</title>
+            <link rel="icon" href="/assets/icon.svg">
+            <script src="/assets/session.js" defer></script>
+            <body><noscript>The dashboard needs JavaScript. Enable it, and run "quorate ui" for a new link.</noscript></body>
+            </html>
+            """;
+
     /// @throws OperatorException if the request is refused
     Response handle(Request request, boolean head, Transport transport, Handler next)
             throws IOException, InterruptedException {
-        var cookie = cookieName(port(request, transport), transport);
+        requireOwnOrigin(request, transport);
         if (request.path().equals("/login")) {
-            return login(request, head, cookie, transport);
+            return login(request, head);
         }
-        if (!hasToken(request) && !hasSession(request, cookie)) {
+        if (!hasToken(request) && !hasSession(request)) {
             throw unauthenticated(
                     "not logged in: the session or API token is missing, expired or revoked");
         }
         return next.handle(request);
     }
 
-    /// Checks the transport, Host and Origin, and returns the port that the client addressed. Any
-    /// port is accepted, because the local end of an SSH tunnel has its own.
-    private String port(Request request, Transport transport) {
+    /// Checks the transport, Host and Origin. Any port is accepted, because the local end of an SSH
+    /// tunnel has its own.
+    private void requireOwnOrigin(Request request, Transport transport) {
         if (transport == Transport.NETWORK) {
             throw refused(
                     "the dashboard and the API require TLS, except on loopback",
@@ -61,7 +83,6 @@ public record AccessControl(Credentials credentials, Optional<ServerCertificate>
         if (!request.header("Origin").orElse(origin).equalsIgnoreCase(origin)) {
             throw refused("the Origin header names another site", UI.comment("prints the address"));
         }
-        return Optional.ofNullable(host.group(3)).orElse("default");
     }
 
     private boolean isOwn(String host, Transport transport) {
@@ -73,14 +94,7 @@ public record AccessControl(Credentials credentials, Optional<ServerCertificate>
         }
     }
 
-    /// Returns the name of the session cookie. Browsers share cookies among ports. Without the port
-    /// in the name, tunnels to two daemons would log each other out.
-    private static String cookieName(String port, Transport transport) {
-        return (transport == Transport.TLS ? "__Host-quorate-" : "quorate-") + port;
-    }
-
-    private Response login(Request request, boolean head, String cookie, Transport transport)
-            throws IOException {
+    private Response login(Request request, boolean head) throws IOException {
         // A link checker or a browser's prefetch must not use up the link. Browsers discard a
         // prefetch that fails.
         if (head || request.header("Sec-Purpose").or(() -> request.header("Purpose")).isPresent()) {
@@ -93,18 +107,7 @@ public record AccessControl(Credentials credentials, Optional<ServerCertificate>
                         .redeem(request.parameter("code").orElse(""))
                         .orElseThrow(() ->
                                 unauthenticated("the login link was already used or has expired"));
-        // With `Strict`, a link in a chat or an alert would open the dashboard logged out. `Lax`
-        // is safe because no request changes anything.
-        return Response.text(303, "logged in")
-                .withHeader("Location", "/")
-                .withHeader(
-                        "Set-Cookie",
-                        "%s=%s; Path=/; Max-Age=%d; HttpOnly; SameSite=Lax%s"
-                                .formatted(
-                                        cookie,
-                                        session.secret(),
-                                        Credentials.SESSION_LIFETIME.toSeconds(),
-                                        transport == Transport.TLS ? "; Secure" : ""));
+        return Response.html(200, LOGIN_PAGE.formatted(session.secret()));
     }
 
     private boolean hasToken(Request request) throws IOException {
@@ -113,14 +116,8 @@ public record AccessControl(Credentials credentials, Optional<ServerCertificate>
                 && credentials.accepts(Kind.TOKEN, value.substring(BEARER.length()).strip());
     }
 
-    private boolean hasSession(Request request, String cookie) throws IOException {
-        for (var pair : request.header("Cookie").orElse("").split("; *", -1)) {
-            if (pair.startsWith(cookie + "=")
-                    && credentials.accepts(Kind.SESSION, pair.substring(cookie.length() + 1))) {
-                return true;
-            }
-        }
-        return false;
+    private boolean hasSession(Request request) throws IOException {
+        return credentials.accepts(Kind.SESSION, request.header(SESSION_HEADER).orElse(""));
     }
 
     private static OperatorException refused(String cause, Remedy remedy) {

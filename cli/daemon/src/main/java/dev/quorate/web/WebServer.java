@@ -1,5 +1,6 @@
 package dev.quorate.web;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.ErrorText;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
@@ -290,7 +291,7 @@ public final class WebServer implements AutoCloseable {
 
     private Response error(Request request, OperatorException error) {
         Response response;
-        if (Api.covers(request)) {
+        if (Api.covers(request) && !opensApiInBrowser(request, error)) {
             response = Api.json(Response.status(error), ErrorResult.of(error));
         } else if (request.header("Accept").orElse("").contains("text/html")) {
             response = routes.restricted().errorPage(error);
@@ -301,6 +302,13 @@ public final class WebServer implements AutoCloseable {
             return response.withHeader("WWW-Authenticate", "Bearer");
         }
         return response;
+    }
+
+    /// Returns whether a browser has followed a link to the API. It needs the page whose script
+    /// repeats the request with the session.
+    private static boolean opensApiInBrowser(Request request, OperatorException error) {
+        return error.code() == ErrorCode.UNAUTHENTICATED
+                && request.header("Sec-Fetch-Dest").orElse("").equals("document");
     }
 
     /// Stops the server without waiting for requests, because one may be waiting for a backup store

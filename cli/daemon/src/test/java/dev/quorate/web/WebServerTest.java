@@ -71,8 +71,11 @@ class WebServerTest {
             return line.find() ? line.group(1) : "";
         }
 
-        String cookie() {
-            return "Cookie: other=1; " + header("Set-Cookie").split(";", -1)[0];
+        /// Returns the header with which `session.js` sends the session of a login page.
+        String session() {
+            var meta = Pattern.compile("name=\"session\" content=\"(.*)\"").matcher(text);
+            assertThat(meta.find()).as(text).isTrue();
+            return "Quorate-Session: " + meta.group(1);
         }
     }
 
@@ -146,18 +149,18 @@ class WebServerTest {
     }
 
     @Test
-    void linkBecomesACookieOnceAndTheSessionSurvivesARestart() throws IOException {
+    void linkBecomesASessionOnceAndTheSessionSurvivesARestart() throws IOException {
         var link = link();
         var login = get(link, LOCAL);
 
-        assertThat(login.status()).isEqualTo(303);
-        assertThat(login.header("Location")).isEqualTo("/");
-        assertThat(login.header("Set-Cookie")).contains("; HttpOnly", "; SameSite=Lax");
+        assertThat(login.status()).isEqualTo(200);
+        assertThat(login.header("Set-Cookie")).isEmpty();
+        assertThat(login.header("Cache-Control")).isEqualTo("no-store");
         assertThat(get(link, LOCAL).text()).contains(" 401 ", "already used");
 
         server.close();
         server = serve(Optional.empty());
-        var page = get("/", LOCAL, login.cookie());
+        var page = get("/", LOCAL, login.session());
         assertThat(page.text()).endsWith("private\n");
         assertThat(page.header("Content-Security-Policy"))
                 .startsWith("default-src 'none'")
@@ -166,7 +169,7 @@ class WebServerTest {
         assertThat(page.header("Cache-Control")).isEqualTo("no-store");
 
         now = now.plus(Credentials.SESSION_LIFETIME);
-        assertThat(get("/", LOCAL, login.cookie()).status()).isEqualTo(401);
+        assertThat(get("/", LOCAL, login.session()).status()).isEqualTo(401);
     }
 
     @Test
@@ -176,8 +179,8 @@ class WebServerTest {
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             assertThat(threads.invokeAll(Collections.nCopies(16, login)))
                     .extracting(Future::resultNow)
-                    .containsOnly(303, 401)
-                    .containsOnlyOnce(303);
+                    .containsOnly(200, 401)
+                    .containsOnlyOnce(200);
         }
     }
 
@@ -195,10 +198,10 @@ class WebServerTest {
     void previewsAndRefusedRequestsDoNotUseUpTheLink() throws IOException {
         var link = link();
 
-        assertThat(send("HEAD", link, LOCAL).header("Set-Cookie")).isEmpty();
+        assertThat(send("HEAD", link, LOCAL).status()).isEqualTo(403);
         assertThat(get(link, LOCAL, "Sec-Purpose: prefetch").status()).isEqualTo(403);
         assertThat(get(link, NAMED).status()).isEqualTo(403);
-        assertThat(get(link, LOCAL).status()).isEqualTo(303);
+        assertThat(get(link, LOCAL).status()).isEqualTo(200);
     }
 
     @Test
@@ -207,8 +210,22 @@ class WebServerTest {
         var token = credentials.issue(Kind.TOKEN, "ops", Duration.ofHours(1)).secret();
 
         assertThat(get("/", LOCAL, "Authorization: Bearer " + link).status()).isEqualTo(401);
-        assertThat(get("/", LOCAL, "Cookie: quorate-7380=" + link).status()).isEqualTo(401);
+        assertThat(get("/", LOCAL, "Quorate-Session: " + link).status()).isEqualTo(401);
         assertThat(get("/login?code=" + token, LOCAL).status()).isEqualTo(401);
+    }
+
+    @Test
+    void cookieOfAnEarlierVersionIsNoSession() throws IOException {
+        // Such a session's secret had the form of a token's.
+        String cookie = credentials.issue(Kind.TOKEN, "ops", Duration.ofHours(1)).secret();
+        Path file = files().getFirst();
+        Files.writeString(file, Files.readString(file).replace("TOKEN", "SESSION").replace("token", "session"));
+        assertThat(credentials.list()).singleElement().matches(old -> old.kind() == Kind.SESSION);
+
+        for (String header :
+                List.of("Cookie: quorate-7380=", "Quorate-Session: ", "Quorate-Session: session-", "Authorization: Bearer ")) {
+            assertThat(get("/", LOCAL, header + cookie).status()).as(header).isEqualTo(401);
+        }
     }
 
     @Test
@@ -258,9 +275,9 @@ class WebServerTest {
     @ParameterizedTest
     @ValueSource(strings = {"localhost:9999", "127.0.0.1:1234", "[::1]:8080", "localhost"})
     void worksThroughATunnelOnAnyLocalPort(String host) throws IOException {
-        var cookie = get(link(), "Host: " + host).cookie();
+        var session = get(link(), "Host: " + host).session();
 
-        assertThat(get("/", "Host: " + host, "Origin: http://" + host, cookie).status())
+        assertThat(get("/", "Host: " + host, "Origin: http://" + host, session).status())
                 .isEqualTo(200);
     }
 
@@ -296,13 +313,13 @@ class WebServerTest {
 
         sockets = TestSockets.of(pair);
         var login = get(link(), NAMED);
-        assertThat(login.header("Set-Cookie")).startsWith("__Host-").endsWith("; Secure");
-        assertThat(get("/", NAMED, login.cookie(), "Origin: https://ops.test:7380").status())
+        assertThat(login.header("Set-Cookie")).isEmpty();
+        assertThat(get("/", NAMED, login.session(), "Origin: https://ops.test:7380").status())
                 .isEqualTo(200);
-        assertThat(get("/", NAMED, login.cookie(), "Origin: http://ops.test:7380").status())
+        assertThat(get("/", NAMED, login.session(), "Origin: http://ops.test:7380").status())
                 .isEqualTo(403);
-        assertThat(get("/", "Host: evil.test:7380", login.cookie()).status()).isEqualTo(403);
-        assertThat(get("/", "Host: [:::]:7380", login.cookie()).status()).isEqualTo(403);
+        assertThat(get("/", "Host: evil.test:7380", login.session()).status()).isEqualTo(403);
+        assertThat(get("/", "Host: [:::]:7380", login.session()).status()).isEqualTo(403);
         assertThat(get("/", NAMED).status()).isEqualTo(401);
         assertThat(get("/metrics", NAMED).status()).isEqualTo(200);
     }

@@ -113,8 +113,8 @@ class AccessIT {
             assertThat(link).startsWith("https://" + address + "/");
             assertThat(
                             client.succeed(
-                                    "curl -fsL --cacert /root/ca.crt -c /root/cookies '%s'"
-                                            .formatted(link)))
+                                    "curl -fs --cacert /root/ca.crt -H 'Authorization: Bearer %s' https://%s/"
+                                            .formatted(token, address)))
                     .contains("No clusters yet");
         }
     }

@@ -2,6 +2,9 @@ package dev.quorate.tests.local.dashboard;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.net.URI;
+import com.microsoft.playwright.options.WaitUntilState;
+import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.BrowserType;
 import com.microsoft.playwright.Playwright;
@@ -58,6 +61,12 @@ record Chromium(Playwright playwright, Browser browser) implements AutoCloseable
             playwright.close();
             throw failed;
         }
+    }
+
+    /// Opens a login link, and waits for the overview.
+    static void logIn(Page page, String link) {
+        page.navigate(link, new Page.NavigateOptions().setWaitUntil(WaitUntilState.COMMIT));
+        page.waitForURL(URI.create(link).resolve("/").toString());
     }
 
     @Override

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
@@ -114,9 +115,8 @@ class DashboardIT {
             page.setDefaultTimeout(DEADLINE.toMillis());
             var problems = recordProblems(page, stateRoot);
             var link = QUORATE.succeed("ui").out().strip();
-            page.navigate(link);
+            Chromium.logIn(page, link);
             assertThat(page.url()).isEqualTo(stateRoot);
-            assertThat(page.evaluate("document.cookie")).isEqualTo("");
             assertThat(statusOf(chromium.browser().newPage(), link))
                     .as("the link in another browser")
                     .isEqualTo(401);
@@ -137,9 +137,74 @@ class DashboardIT {
             assertThat(problems).isEmpty();
 
             // Stale data must not look current.
-            page.context().clearCookies();
+            page.evaluate("localStorage.clear()");
             page.locator("#offline").waitFor();
         }
+    }
+
+    @Test
+    void nothingThatAnotherPortReceivesOpensTheApiOrAPage() throws Exception {
+        try (var chromium = Chromium.start();
+                var other = new OtherPort(url("/clusters/shop/keys"))) {
+            Page page = keysPage(chromium);
+            page.navigate(other.url());
+            assertThat(page.evaluate("localStorage.length + document.cookie")).isEqualTo("0");
+            page.evaluate("fetch('/again', {credentials: 'include'}).then(reply => reply.status)");
+            page.locator("a").click();
+            page.locator("#largest").waitFor();
+            page.evaluate("url => location.assign(url)", other.url());
+            page.waitForURL(other.url());
+
+            var paths = new ArrayList<>(List.of("/", "/api/v1/openapi.json"));
+            for (String tab : List.of("", "/keys", "/recovery", "/plan" + everyParameter())) {
+                paths.add("/clusters/shop" + tab);
+            }
+            for (String path : api.document().path("paths").propertyNames()) {
+                paths.add("/api/v1" + path.replace("{name}", "shop"));
+            }
+            for (String path : paths) {
+                assertThat(other.replay(url(path))).as(path).hasSizeGreaterThan(2).containsOnly(401);
+            }
+        }
+    }
+
+    @Test
+    void linksReloadAndBackWorkUntilTheSessionIsRevoked() {
+        try (var chromium = Chromium.start()) {
+            BrowserContext browser = chromium.browser().newContext(new Browser.NewContextOptions().setViewportSize(PHONE_WIDTH, 400));
+            browser.setDefaultTimeout(DEADLINE.toMillis());
+            Chromium.logIn(browser.newPage(), QUORATE.succeed("ui").out().strip());
+
+            Page tab = browser.newPage();
+            tab.navigate(url("/clusters/shop#history"));
+            assertThat(tab.title()).isEqualTo("shop · Cluster · Quorate");
+            tab.waitForFunction("scrollY > 500");
+
+            tab.navigate(url("/clusters/shop/keys"));
+            tab.evaluate("scrollTo(0, 200)");
+            tab.reload();
+            tab.locator("#largest").waitFor();
+            tab.waitForFunction("scrollY === 200");
+
+            tab.navigate(url("/api/v1/clusters"));
+            assertThat(tab.locator("main pre").innerText()).contains("\"name\":\"shop\"");
+            tab.goBack();
+            tab.locator("#largest").waitFor();
+            tab.waitForFunction("scrollY === 200");
+
+            for (JsonNode each : QUORATE.succeed("ui", "--list", "-o", "json").json().path("items")) {
+                if (each.path("kind").asString().equalsIgnoreCase("session")) {
+                    QUORATE.succeed("ui", "--revoke", each.path("id").asString());
+                }
+            }
+            tab.reload();
+            tab.locator("main", text("not logged in")).waitFor();
+            assertThat(tab.content()).doesNotContain("shop");
+        }
+    }
+
+    private static String url(String path) {
+        return "http://127.0.0.1:" + api.port() + path;
     }
 
     @Test
@@ -147,7 +212,7 @@ class DashboardIT {
         try (var chromium = Chromium.start()) {
             Page page = phone(chromium);
             for (String path : List.of("/clusters/shop", "/login?code=used")) {
-                assertThat(statusOf(page, "http://127.0.0.1:" + api.port() + path)).isEqualTo(401);
+                assertThat(statusOf(page, url(path))).isEqualTo(401);
 
                 assertThat(page.locator(".command code").first().innerText())
                         .contains("quorate ui");
@@ -225,7 +290,7 @@ class DashboardIT {
 
     private static Page keysPage(Chromium chromium) {
         Page page = phone(chromium);
-        page.navigate(QUORATE.succeed("ui").out().strip());
+        Chromium.logIn(page, QUORATE.succeed("ui").out().strip());
         page.navigate(page.url() + "clusters/shop/keys");
         page.locator("#largest").waitFor();
         return page;
@@ -245,8 +310,14 @@ class DashboardIT {
         var problems = new ArrayList<String>();
         page.onPageError(problems::add);
         page.onConsoleMessage(message -> {
-            if (message.type().equals("error")) {
+            // The browser reports the first request for each page, which has no session.
+            if (message.type().equals("error") && !message.text().contains("status of 401")) {
                 problems.add(message.text());
+            }
+        });
+        page.onResponse(response -> {
+            if (response.status() == 401 && !response.request().isNavigationRequest()) {
+                problems.add("no session for " + response.url());
             }
         });
         page.onRequest(request -> {

@@ -20,6 +20,7 @@ public final class Assets {
         return Map.of(
                 "/assets/dashboard.css", _ -> resource("dashboard.css", "text/css; charset=utf-8"),
                 "/assets/dashboard.js", _ -> resource("dashboard.js", SCRIPT),
+                "/assets/session.js", _ -> resource("session.js", SCRIPT),
                 "/assets/icon.svg", _ -> resource("icon.svg", "image/svg+xml"),
                 "/assets/htmx.js", _ -> resource(htmxPath(), SCRIPT));
     }

@@ -294,7 +294,9 @@ public record Pages(
                         Optional.empty(),
                         now());
         return render(
-                status, "error", Map.of("frame", frame, "problem", problem, "remedy", remedy));
+                status,
+                "error",
+                Map.of("frame", frame, "problem", problem, "remedy", remedy, "needsSession", status == 401));
     }
 
     static Response render(int status, String template, Map<String, Object> parameters) {

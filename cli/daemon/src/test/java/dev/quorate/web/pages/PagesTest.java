@@ -544,7 +544,7 @@ class PagesTest {
                         .results()
                         .map(match -> match.group(1))
                         .toList();
-        assertThat(Assets.routes()).hasSize(4).containsOnlyKeys(assets);
+        assertThat(Assets.routes()).hasSize(5).containsOnlyKeys(assets);
         for (var asset : Assets.routes().entrySet()) {
             assertThat(asset.getValue().handle(TestRequests.of(asset.getKey())).body())
                     .isNotEmpty();

@@ -28,6 +28,9 @@ public record Credentials(Path stateRoot, InstantSource clock) {
     private static final int SECRET_BYTES = 20;
     private static final int ID_LENGTH = 8;
 
+    /// Version 0.3 stored sessions without it. Those were cookies, which other servers have seen.
+    private static final String SESSION_PREFIX = "session-";
+
     /// The use of a secret. A secret is valid only for its own use.
     public enum Kind {
         LINK,
@@ -52,7 +55,7 @@ public record Credentials(Path stateRoot, InstantSource clock) {
         }
         var random = new byte[SECRET_BYTES];
         new SecureRandom().nextBytes(random);
-        var secret = HexFormat.of().formatHex(random);
+        var secret = prefix(kind) + HexFormat.of().formatHex(random);
         var now = clock.instant();
         var credential =
                 new Credential(
@@ -93,7 +96,14 @@ public record Credentials(Path stateRoot, InstantSource clock) {
     }
 
     private Optional<Credential> find(Kind kind, String secret) throws IOException {
+        if (!secret.startsWith(prefix(kind))) {
+            return Optional.empty();
+        }
         return valid(file(secret)).filter(found -> found.kind() == kind);
+    }
+
+    private static String prefix(Kind kind) {
+        return kind == Kind.SESSION ? SESSION_PREFIX : "";
     }
 
     private Optional<Credential> valid(Path file) throws IOException {
