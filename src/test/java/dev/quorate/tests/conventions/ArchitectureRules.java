@@ -144,6 +144,7 @@ final class ArchitectureRules {
                         .should(new ChangeAnalysis()));
         rules.put("waits use Deadline", waitsUseDeadline());
         rules.put("writers leave the disk reserve", GuardRules.writersLeaveTheReserve());
+        rules.put("nothing outlives its command", GuardRules.nothingOutlivesItsCommand());
         rules.put("objects are read inside the guard", GuardRules.objectsAreReadInsideTheGuard());
         rules.put(
                 "questions about keys use the reader", GuardRules.questionsAboutKeysUseTheReader());

@@ -55,6 +55,27 @@ class ArchitectureRulesTest {
                             "class Spawner { Object w(java.nio.file.Path p) throws Exception {"
                                     + " return new ProcessBuilder().start(); } }"),
                     planted(
+                            "nothing outlives its command",
+                            "dev.quorate.restore.Stager",
+                            "class Stager { void m() throws Exception {"
+                                    + " java.nio.file.Files.createTempFile(null, null); } }"),
+                    planted(
+                            "nothing outlives its command",
+                            "dev.quorate.restore.OwnHook",
+                            "class OwnHook { void m() throws Exception {"
+                                    + " Runtime.getRuntime().addShutdownHook(null); } }"),
+                    planted(
+                            "nothing outlives its command",
+                            "dev.quorate.restore.Launcher",
+                            "class Launcher { void m() throws Exception {"
+                                    + " new ProcessBuilder().start(); } }"),
+                    planted(
+                            "nothing outlives its command",
+                            "dev.quorate.io.Dumper",
+                            "class Dumper { void m() throws Exception {"
+                                    + " DurableFiles.create(); } }"
+                                    + " class DurableFiles { static void create() {} }"),
+                    planted(
                             "listings leave out foreign files",
                             "dev.quorate.backup.Lister",
                             "class Lister { Object l(dev.quorate.backup.store.BackupStore s)"

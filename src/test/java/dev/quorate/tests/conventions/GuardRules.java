@@ -15,11 +15,12 @@ import com.tngtech.archunit.lang.SimpleConditionEvent;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/// The rules that keep code from bypassing `DiskReserve`, `ObjectGuard`, `ClusterPruner` and the
-/// classes that send the requests of a store.
+/// The rules that keep code from bypassing `DiskReserve`, `Shutdown`, `ObjectGuard`,
+/// `ClusterPruner` and the classes that send the requests of a store.
 final class GuardRules {
     private static final Pattern RAW_WRITE =
             Pattern.compile(
@@ -50,11 +51,14 @@ final class GuardRules {
                     "HostKey",
                     "MinuteRing",
                     "OomScore",
+                    "ScratchIndex",
                     "RunbookService",
                     "ScratchAccount");
 
     private static final Set<String> UNWATCHED_PROGRAMS =
             Set.of(
+                    // Its callers are checked.
+                    "ChildProcesses",
                     // The reserve is for members. A drill checks the space for its own before it
                     // starts them.
                     "StartGuard",
@@ -67,6 +71,68 @@ final class GuardRules {
                     "ExternalCommand",
                     "KubeconfigReader",
                     "StateService");
+
+    /// The only classes that may use what the shutdown hook would not clean up.
+    private static final Map<String, Set<String>> OUTLIVING_CALLS =
+            Map.of(
+                    "java.lang.Runtime.(addShutdownHook|halt)|java.io.File.deleteOnExit",
+                    Set.of("Shutdown"),
+                    "java.lang.(ProcessBuilder.start(Pipeline)?|Runtime.exec)",
+                    Set.of("ChildProcesses"),
+                    // Members, and two helpers that exit when their input closes.
+                    "dev.quorate.io.ChildProcesses.startDetached",
+                    Set.of("StartGuard", "DirectoryLock", "StateService"),
+                    "java.(io.File|nio.file.Files).createTemp(File|Directory)",
+                    Set.of(
+                            // Its name begins with that of a scratch file.
+                            "RebuildWriter",
+                            // These files have none of an operator's etcd data.
+                            "DemoShell",
+                            "FileStateStore",
+                            "HostKey",
+                            "ManagerRecovery",
+                            "ScratchAccount",
+                            "StartupTraining",
+                            "TrainingCluster"));
+
+    /// The classes that create a file of any size. Each gets its path from a `ScratchDirectory`,
+    /// directly or from its caller, unless the comment says otherwise.
+    private static final Set<String> LARGE_WRITERS =
+            Set.of(
+                    "ArchiveCopy",
+                    "BucketUpdate",
+                    "Contents",
+                    "DatabaseWriter",
+                    "EtcdutlRestore",
+                    "EventSpool",
+                    "FileTree",
+                    "ForeignSnapshot",
+                    "KeyRestoreService",
+                    "KeySpool",
+                    "KeyspaceCheck",
+                    "MemberSnapshot",
+                    "PackedFile",
+                    "RebuildWriter",
+                    "RebuiltDatabase",
+                    "SegmentFetcher",
+                    "SnapshotDecoder",
+                    "SnapshotDownload",
+                    "SnapshotReader",
+                    "SnapshotUnpacker",
+                    "TarExtractor",
+                    "ValueFile",
+                    "VolumeJobs",
+                    "WalFile",
+                    // The guards themselves, and the objects of a directory store.
+                    "DiskReserve",
+                    "DurableFiles",
+                    "PartialFile",
+                    // etcd's binaries, and a spec.
+                    "ArchiveUnpacker",
+                    "Download",
+                    "ImportedRelease",
+                    "ScratchAccount",
+                    "ServerSpec");
 
     private static final String PRUNER = "dev.quorate.backup.retention.Pruner";
 
@@ -92,13 +158,38 @@ final class GuardRules {
         var origin = access.getOriginOwner();
         var name = origin.getName().replaceAll(".*\\.|\\$.*", "");
         var target = access.getTarget().getFullName();
-        if (target.matches("java.lang.(ProcessBuilder.start|Runtime.exec).*")) {
+        if (target.matches(
+                "java.lang.(ProcessBuilder.start|Runtime.exec).*|dev.quorate.io.ChildProcesses.start.*")) {
             return !UNWATCHED_PROGRAMS.contains(name)
                     && origin.getMethodCallsFromSelf().stream()
                             .noneMatch(call ->
                                     call.getTargetOwner().getSimpleName().equals("DiskReserve"));
         }
         return RAW_WRITE.matcher(target).matches() && !RAW_WRITERS.contains(name);
+    }
+
+    /// Decrypted data must not outlive its command. So a temporary file gets its path from
+    /// `ScratchDirectory`, a program starts through `ChildProcesses`, and `Shutdown` is the only
+    /// hook.
+    static ArchRule nothingOutlivesItsCommand() {
+        return noClasses()
+                .should()
+                .accessTargetWhere(
+                        DescribedPredicate.describe(
+                                "creates a file, a process or a hook that Shutdown does not know",
+                                GuardRules::bypassesShutdown));
+    }
+
+    private static boolean bypassesShutdown(JavaAccess<?> access) {
+        String origin = access.getOriginOwner().getName().replaceAll(".*\\.|\\$.*", "");
+        String target = access.getTargetOwner().getName() + "." + access.getName();
+        if (target.matches(
+                "dev.quorate.io.(DiskReserve.(open|output|copy)|DurableFiles.(create|append))")) {
+            return !LARGE_WRITERS.contains(origin);
+        }
+        return OUTLIVING_CALLS.entrySet().stream()
+                .anyMatch(
+                        rule -> target.matches(rule.getKey()) && !rule.getValue().contains(origin));
     }
 
     /// A fix for a kind of request, such as a missing parameter, must reach every such request. So

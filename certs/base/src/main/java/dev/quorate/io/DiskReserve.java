@@ -165,6 +165,7 @@ public final class DiskReserve {
         private long admittedBytes;
 
         Meter(Path file) {
+            Shutdown.blockIfExiting();
             this.directory = file.toAbsolutePath().resolveSibling("");
         }
 

@@ -16,6 +16,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SecureDirectoryStream;
 import java.nio.file.attribute.BasicFileAttributeView;
@@ -50,6 +51,7 @@ public final class DurableFiles {
     }
 
     private static void replace(Path file, byte[] content, boolean sync) throws IOException {
+        Shutdown.blockIfExiting();
         if (content.length > RECORD_BYTES_MAX) {
             DiskReserve.require(parent(file), content.length);
         }
@@ -75,6 +77,7 @@ public final class DurableFiles {
     /// Renames within one file system, replacing the target if it is a file. The caller has already
     /// synced the content.
     public static void rename(Path from, Path to) throws IOException {
+        Shutdown.blockIfExiting();
         Files.move(from, to, ATOMIC_MOVE);
         syncParent(to);
         if (!parent(from).equals(parent(to))) {
@@ -99,6 +102,7 @@ public final class DurableFiles {
         if (Files.isDirectory(directory)) {
             return directory;
         }
+        Shutdown.blockIfExiting();
         directory(parent(directory));
         try {
             Files.createDirectory(directory, OWNER_DIRECTORY);
@@ -136,7 +140,7 @@ public final class DurableFiles {
 
     /// Deletes a file or directory tree, if it exists. Symbolic links are deleted, not followed.
     /// Every step is relative to an open directory, so replacing a name with a link cannot redirect
-    /// the deletion.
+    /// the deletion. Another process may delete the same tree at the same time.
     public static void deleteTree(Path tree) throws IOException {
         if (!Files.exists(tree, NOFOLLOW_LINKS)) {
             return;
@@ -145,7 +149,16 @@ public final class DurableFiles {
             if (!(stream instanceof SecureDirectoryStream<Path> secure)) {
                 throw new IOException("cannot delete %s safely on this platform".formatted(tree));
             }
-            delete(secure, Objects.requireNonNull(tree.getFileName()));
+            deleteIfExists(secure, Objects.requireNonNull(tree.getFileName()));
+        }
+    }
+
+    private static void deleteIfExists(SecureDirectoryStream<Path> parent, Path name)
+            throws IOException {
+        try {
+            delete(parent, name);
+        } catch (NoSuchFileException _) {
+            // Another process was faster.
         }
     }
 
@@ -157,7 +170,7 @@ public final class DurableFiles {
         }
         try (var directory = parent.newDirectoryStream(name, NOFOLLOW_LINKS)) {
             for (var entry : directory) {
-                delete(directory, Objects.requireNonNull(entry.getFileName()));
+                deleteIfExists(directory, Objects.requireNonNull(entry.getFileName()));
             }
         }
         parent.deleteDirectory(name);
@@ -176,6 +189,7 @@ public final class DurableFiles {
     /// Appends a line. If a crash has truncated the last line, that line is terminated first, so
     /// that the new line is readable.
     public static void appendLine(Path file, String line) throws IOException {
+        Shutdown.blockIfExiting();
         var torn = Files.exists(file) && !endsWithLine(file);
         try (var channel = FileChannel.open(file, Set.of(CREATE, APPEND), OWNER_FILE)) {
             writeFully(channel, ((torn ? "\n" : "") + line + "\n").getBytes(UTF_8));

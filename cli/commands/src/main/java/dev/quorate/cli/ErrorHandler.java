@@ -15,6 +15,7 @@ import dev.quorate.cli.output.Documents;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Format;
 import dev.quorate.io.DiskReserve;
+import dev.quorate.io.Shutdown;
 
 import picocli.CommandLine;
 import picocli.CommandLine.IExecutionExceptionHandler;
@@ -40,6 +41,8 @@ public final class ErrorHandler implements IExecutionExceptionHandler, IParamete
     @Override
     public int handleExecutionException(
             Exception problem, CommandLine commandLine, ParseResult parsed) {
+        // The failures that the shutdown hook causes are not the operator's problem.
+        Shutdown.blockIfExiting();
         var err = commandLine.getErr();
         if (problem instanceof Terminal.OutputClosedException) {
             err.println("note:  stopped early: " + problem.getMessage());

@@ -1,6 +1,8 @@
 package dev.quorate.cli;
 
+import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
+import dev.quorate.app.ExitCleanup;
 import dev.quorate.app.Preloading;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
@@ -56,6 +58,7 @@ public final class Main {
         Thread.setDefaultUncaughtExceptionHandler(ThreadFailures::failed);
         Preloading libraries = observesCluster(args) ? Preloading.start() : Preloading.NONE;
         var environment = Environment.ofProcess();
+        ExitCleanup.install(environment.variables(), new CleanupWarnings());
         var notice = new WaitNotice();
         var commandLine =
                 commandLine(environment, args)
@@ -73,6 +76,15 @@ public final class Main {
             return execute(parsed);
         });
         System.exit(commandLine.execute(args));
+    }
+
+    /// Prints directly, because the cleanup belongs to no command.
+    private static final class CleanupWarnings implements NoticeListener {
+        @Override
+        @SuppressWarnings("SystemOut")
+        public void warning(String message) {
+            System.err.println("warning: " + message);
+        }
     }
 
     /// Java calls a user without an account "?", as in a container with `--user 4242`. Messages and

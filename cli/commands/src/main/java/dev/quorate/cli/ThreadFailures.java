@@ -4,6 +4,7 @@ import dev.quorate.Failure;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.app.FullHeap;
+import dev.quorate.io.Shutdown;
 
 import picocli.CommandLine;
 
@@ -11,8 +12,8 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 
 /// Reports a thread's death. An `Error` also ends the process, which would otherwise hang or appear
-/// healthy without that thread. Shutdown hooks are skipped, because the daemon's hook exits with
-/// code 0.
+/// healthy without that thread. The actions for a signal are skipped, because the daemon's exits
+/// with code 0.
 @SuppressWarnings("SystemOut") // logging may be what failed
 final class ThreadFailures implements Thread.UncaughtExceptionHandler {
     /// Loaded in advance, like all that the last resort needs.
@@ -72,6 +73,6 @@ final class ThreadFailures implements Thread.UncaughtExceptionHandler {
     }
 
     private static void halt() {
-        Runtime.getRuntime().halt(EXIT_CODE);
+        Shutdown.halt(EXIT_CODE);
     }
 }

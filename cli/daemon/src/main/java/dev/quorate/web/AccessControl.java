@@ -11,11 +11,11 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// Decides which requests reach the dashboard and the API, and exchanges login links for
-/// sessions.
+/// Decides which requests reach the dashboard and the API, and exchanges login links for sessions.
 ///
 /// No cookie grants access, because a browser sends its cookies to every port of a host.
-/// `session.js` keeps the session in the storage of the dashboard's origin, and sends it in a header.
+/// `session.js` keeps the session in the storage of the dashboard's origin, and sends it in a
+/// header.
 public record AccessControl(Credentials credentials, Optional<ServerCertificate> certificate) {
     /// As a plain line, the command gets no variables. Only a client that has logged in may learn
     /// where the state is.
@@ -29,21 +29,6 @@ public record AccessControl(Credentials credentials, Optional<ServerCertificate>
 
     /// `Authorization` stays free for the login of a reverse proxy.
     private static final String SESSION_HEADER = "Quorate-Session";
-
-    /// Hands a new session to `session.js`.
-    private static final String LOGIN_PAGE =
-            """
-            <!DOCTYPE html>
-            <html lang="en">
-            <meta charset="utf-8">
-            <meta name="color-scheme" content="light dark">
-            <meta name="session" content="%s">
-            <title>Logging in · Quorate</title>
-            <link rel="icon" href="/assets/icon.svg">
-            <script src="/assets/session.js" defer></script>
-            <body><noscript>The dashboard needs JavaScript. Enable it, and run "quorate ui" for a new link.</noscript></body>
-            </html>
-            """;
 
     /// @throws OperatorException if the request is refused
     Response handle(Request request, boolean head, Transport transport, Handler next)
@@ -107,7 +92,24 @@ public record AccessControl(Credentials credentials, Optional<ServerCertificate>
                         .redeem(request.parameter("code").orElse(""))
                         .orElseThrow(() ->
                                 unauthenticated("the login link was already used or has expired"));
-        return Response.html(200, LOGIN_PAGE.formatted(session.secret()));
+        return Response.html(200, loginPage(session.secret()));
+    }
+
+    /// Returns the page that hands a new session to `session.js`.
+    private static String loginPage(String session) {
+        return """
+        <!DOCTYPE html>
+        <html lang="en">
+        <meta charset="utf-8">
+        <meta name="color-scheme" content="light dark">
+        <meta name="session" content="%s">
+        <title>Logging in · Quorate</title>
+        <link rel="icon" href="/assets/icon.svg">
+        <script src="/assets/session.js" defer></script>
+        <body><noscript>The dashboard needs JavaScript. Enable it, and run "quorate ui" for a new link.</noscript></body>
+        </html>
+        """
+                .formatted(session);
     }
 
     private boolean hasToken(Request request) throws IOException {

@@ -219,11 +219,17 @@ class WebServerTest {
         // Such a session's secret had the form of a token's.
         String cookie = credentials.issue(Kind.TOKEN, "ops", Duration.ofHours(1)).secret();
         Path file = files().getFirst();
-        Files.writeString(file, Files.readString(file).replace("TOKEN", "SESSION").replace("token", "session"));
+        Files.writeString(
+                file,
+                Files.readString(file).replace("TOKEN", "SESSION").replace("token", "session"));
         assertThat(credentials.list()).singleElement().matches(old -> old.kind() == Kind.SESSION);
 
         for (String header :
-                List.of("Cookie: quorate-7380=", "Quorate-Session: ", "Quorate-Session: session-", "Authorization: Bearer ")) {
+                List.of(
+                        "Cookie: quorate-7380=",
+                        "Quorate-Session: ",
+                        "Quorate-Session: session-",
+                        "Authorization: Bearer ")) {
             assertThat(get("/", LOCAL, header + cookie).status()).as(header).isEqualTo(401);
         }
     }

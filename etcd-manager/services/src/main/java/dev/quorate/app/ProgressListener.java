@@ -5,10 +5,15 @@ import dev.quorate.Remedy;
 import dev.quorate.TransferListener;
 import dev.quorate.manager.apply.OperationListener;
 
+import java.util.List;
+import java.util.function.Supplier;
+
 /// Receives progress from a service. A listener only displays; it never influences the work.
 public interface ProgressListener extends NoticeListener {
     /// Ignores all progress.
     ProgressListener NONE = new ProgressListener() {};
+
+    String RESUMABLE = "Completed steps are kept. Run the same command to resume.";
 
     /// A unit of work that ends when it is closed.
     interface Scope extends AutoCloseable {
@@ -44,7 +49,14 @@ public interface ProgressListener extends NoticeListener {
 
     /// Starts a journaled operation, which resumes when it is rerun after an interruption.
     default Scope resumable() {
-        return interruptible("Completed steps are kept. Run the same command to resume.");
+        return interruptible(RESUMABLE);
+    }
+
+    /// Like [#resumable()], for a restore.
+    ///
+    /// @param checkpoints returns a sentence for each file that an interruption leaves behind
+    default Scope resumable(Supplier<List<String>> checkpoints) {
+        return resumable();
     }
 
     /// Starts downloads, uploads or other work that is measured in bytes.

@@ -3,6 +3,7 @@ package dev.quorate.app;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.io.ChildProcesses;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.state.StateHeader;
@@ -71,8 +72,9 @@ public final class StateService {
     private static Closeable deleteOnExit(Path directory) throws IOException {
         var script = "trap '' TERM; read -r _; rm -rf -- \"$0\"";
         var input =
-                new ProcessBuilder("setsid", "sh", "-c", script, directory.toString())
-                        .start()
+                ChildProcesses.startDetached(
+                                new ProcessBuilder(
+                                        "setsid", "sh", "-c", script, directory.toString()))
                         .getOutputStream();
         return () -> {
             try (input) {

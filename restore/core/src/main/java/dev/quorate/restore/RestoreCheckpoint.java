@@ -140,6 +140,11 @@ public record RestoreCheckpoint(
         file(state).write(this);
     }
 
+    /// Returns where the checkpoint is stored, if there is one.
+    static Optional<String> location(StoredClusterState state) throws IOException {
+        return read(state).map(_ -> file(state).location());
+    }
+
     private static StateRecord<RestoreCheckpoint> file(StoredClusterState state) {
         return state.record("restore.json", RestoreCheckpoint.class);
     }

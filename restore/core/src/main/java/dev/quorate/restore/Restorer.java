@@ -157,6 +157,22 @@ public record Restorer(
                 Placement.initial(cluster.spec()));
     }
 
+    /// Names the checkpoint of an unfinished restore, if it has one yet.
+    public static List<String> describeCheckpoint(ManagedCluster cluster) {
+        try {
+            Optional<String> location = RestoreCheckpoint.location(cluster.state());
+            if (location.isEmpty()) {
+                return List.of();
+            }
+            return List.of(
+                    "The checkpoint %s stays, so that the same revision is restored."
+                            .formatted(location.get()));
+        } catch (IOException | OperatorException _) {
+            // The rest of the message must still appear.
+            return List.of();
+        }
+    }
+
     static void cleanUp(RestoredData tool, ManagedSpec spec, List<Placement> placements)
             throws IOException, InterruptedException {
         for (var placement : placements) {

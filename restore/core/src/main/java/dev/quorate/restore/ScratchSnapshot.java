@@ -44,6 +44,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
 
 /// The snapshot file of an in-place restore, in the cluster's scratch directory.
 public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
@@ -53,6 +55,9 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
 
     /// Has a temporary name until [#keep], so that the file of a killed command is cleaned up.
     private Path file;
+
+    /// The names that outlive this command. The shutdown hook reads them.
+    private final Set<Path> checkpoints = new CopyOnWriteArraySet<>();
 
     private boolean kept = true;
     private boolean verificationBegun;
@@ -74,6 +79,7 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
         this.binaries = binaries;
         this.tool = tool;
         this.file = cluster.state().snapshot(cluster.record().incarnation());
+        checkpoints.add(file);
         this.assumedLeases =
                 leasesFile(cluster, cluster.record().incarnation())
                         .readIfValid()
@@ -216,13 +222,44 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
         if (checksum != null) {
             throw new IllegalStateException("a resumed restore could not check the snapshot");
         }
+        deleteOrphans();
         if (!assumedLeases.isEmpty()) {
             leasesFile(cluster, incarnation).write(new KeptLeases(assumedLeases));
         }
+        checkpoints.add(cluster.state().snapshot(incarnation));
         DurableFiles.rename(file, cluster.state().snapshot(incarnation));
         file = cluster.state().snapshot(incarnation);
         kept = true;
         cluster.state().announceSnapshot(incarnation, true);
+    }
+
+    /// Deletes the snapshot of a restore that was interrupted between [#keep] and writing the
+    /// record. No command resumes with it.
+    private void deleteOrphans() throws IOException {
+        Incarnation current = cluster.record().incarnation();
+        try (var snapshots = Files.newDirectoryStream(cluster.state().scratch(), "*.db")) {
+            for (Path snapshot : snapshots) {
+                String name = String.valueOf(snapshot.getFileName());
+                var other = new Incarnation(name.replaceFirst("\\.db$", ""));
+                // Other files have no generation in their name.
+                if (other.term() > 0 && !other.equals(current)) {
+                    deleteFiles(cluster, other);
+                }
+            }
+        }
+    }
+
+    /// Names the snapshot that an interrupted restore keeps, if it has one yet.
+    public List<String> describeCheckpoints() {
+        return checkpoints.stream()
+                .filter(Files::exists)
+                .map(ScratchSnapshot::describeCheckpoint)
+                .toList();
+    }
+
+    private static String describeCheckpoint(Path checkpoint) {
+        return "The checkpoint %s has the restored data, unencrypted, until the restore finishes."
+                .formatted(checkpoint);
     }
 
     @Override

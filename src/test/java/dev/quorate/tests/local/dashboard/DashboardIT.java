@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.Browser;
+import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 
@@ -163,7 +163,10 @@ class DashboardIT {
                 paths.add("/api/v1" + path.replace("{name}", "shop"));
             }
             for (String path : paths) {
-                assertThat(other.replay(url(path))).as(path).hasSizeGreaterThan(2).containsOnly(401);
+                assertThat(other.replay(url(path)))
+                        .as(path)
+                        .hasSizeGreaterThan(2)
+                        .containsOnly(401);
             }
         }
     }
@@ -171,7 +174,11 @@ class DashboardIT {
     @Test
     void linksReloadAndBackWorkUntilTheSessionIsRevoked() {
         try (var chromium = Chromium.start()) {
-            BrowserContext browser = chromium.browser().newContext(new Browser.NewContextOptions().setViewportSize(PHONE_WIDTH, 400));
+            BrowserContext browser =
+                    chromium.browser()
+                            .newContext(
+                                    new Browser.NewContextOptions()
+                                            .setViewportSize(PHONE_WIDTH, 400));
             browser.setDefaultTimeout(DEADLINE.toMillis());
             Chromium.logIn(browser.newPage(), QUORATE.succeed("ui").out().strip());
 
@@ -192,7 +199,8 @@ class DashboardIT {
             tab.locator("#largest").waitFor();
             tab.waitForFunction("scrollY === 200");
 
-            for (JsonNode each : QUORATE.succeed("ui", "--list", "-o", "json").json().path("items")) {
+            for (JsonNode each :
+                    QUORATE.succeed("ui", "--list", "-o", "json").json().path("items")) {
                 if (each.path("kind").asString().equalsIgnoreCase("session")) {
                     QUORATE.succeed("ui", "--revoke", each.path("id").asString());
                 }

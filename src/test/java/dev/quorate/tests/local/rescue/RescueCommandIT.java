@@ -149,16 +149,6 @@ class RescueCommandIT {
     }
 
     @Test
-    void deletesTheCopiesOfAKilledRun() throws Exception {
-        var copies = Files.createDirectory(scratch.resolve(".rescued.db.rescuing"));
-        Files.writeString(copies.resolve("rescued.db"), "secrets");
-
-        Rescue.command(scratch, young().path(), "--to-file", file()).expect(0);
-
-        assertThat(copies).doesNotExist();
-    }
-
-    @Test
     void onlyDiagnosesInDryRun() throws Exception {
         var directory = young(Damage.DB_ROLLBACK);
         var before = fingerprints(scratch);

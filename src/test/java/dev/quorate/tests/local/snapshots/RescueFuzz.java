@@ -5,6 +5,7 @@ import static dev.quorate.backup.snapshot.SnapshotBuilder.utf8;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.snapshot.SnapshotBuilder;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.restore.rescue.Rescue;
 import dev.quorate.restore.rescue.read.Bytes;
 import dev.quorate.restore.rescue.read.Message;
@@ -69,7 +70,7 @@ public final class RescueFuzz {
 
     private static void rescue(Consumer<String> reached) throws IOException, InterruptedException {
         try (var data = StoppedMember.open(DIRECTORY);
-                var work = new TemporaryDirectory(DIRECTORY.resolve("work"))) {
+                var work = new TemporaryDirectory(new ScratchDirectory(DIRECTORY))) {
             data.damage().forEach(damage -> reached.accept(damage.description()));
             Rescue.Binaries none =
                     () -> {

@@ -18,6 +18,7 @@ import dev.quorate.backup.store.StoreCapabilities;
 import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.io.Shutdown;
 import dev.quorate.manager.claim.ClaimState;
 import dev.quorate.manager.claim.SettingsGate;
 import dev.quorate.manager.claim.model.ClaimConflict;
@@ -264,6 +265,7 @@ public final class FencedStore implements BackupStore {
     @Override
     public PutResult put(ObjectKey object, ObjectSource source, PutCondition condition)
             throws IOException, InterruptedException {
+        Shutdown.blockIfExiting();
         var layout = new RepositoryLayout(state.name());
         // The results of verifications and drills have no data.
         boolean isResult = object.text().startsWith(layout.verifications());

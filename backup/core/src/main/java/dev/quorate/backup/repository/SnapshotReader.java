@@ -62,8 +62,7 @@ public final class SnapshotReader {
     public void fetch(Manifest manifest, Path target, TransferListener listener)
             throws IOException, InterruptedException {
         requireDecryptable(manifest);
-        var partial = target.resolveSibling("." + target.getFileName() + ".partial");
-        Files.deleteIfExists(partial);
+        Path partial = ScratchDirectory.beside(target).newHiddenFile();
         try {
             listener.started("fetching " + manifest.id(), manifest.stored().bytes());
             var decoder = new SnapshotDecoder(store, layout, manifest, identities);

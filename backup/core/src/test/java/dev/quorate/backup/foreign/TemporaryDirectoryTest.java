@@ -22,12 +22,11 @@ class TemporaryDirectoryTest {
 
     @Test
     void isPrivateAndExistsOnlyWhileInUse() throws IOException {
-        var path = parent.resolve("copies");
-        try (var temporary = new TemporaryDirectory(path)) {
-            assertThat(path).doesNotExist();
-            Files.writeString(temporary.resolve("file", 6), "secret");
+        try (var temporary = new TemporaryDirectory(new ScratchDirectory(parent))) {
+            assertThat(parent).isEmptyDirectory();
+            Path file = Files.writeString(temporary.resolve("file", 6), "secret");
 
-            assertThat(Files.getPosixFilePermissions(path))
+            assertThat(Files.getPosixFilePermissions(file.resolveSibling("")))
                     .isEqualTo(PosixFilePermissions.fromString("rwx------"));
         }
         assertThat(parent).isEmptyDirectory();
@@ -36,7 +35,7 @@ class TemporaryDirectoryTest {
     @Test
     void refusesToFillTheDisk() throws IOException {
         long all = Files.getFileStore(parent).getTotalSpace();
-        try (var temporary = new TemporaryDirectory(parent.resolve("copies"))) {
+        try (var temporary = new TemporaryDirectory(new ScratchDirectory(parent))) {
             assertThatExceptionOfType(OperatorException.class)
                     .isThrownBy(() -> temporary.resolve("file", all))
                     .satisfies(refused ->

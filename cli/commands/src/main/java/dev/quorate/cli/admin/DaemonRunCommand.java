@@ -22,6 +22,7 @@ import dev.quorate.daemon.DaemonLog;
 import dev.quorate.daemon.HttpListener;
 import dev.quorate.daemon.LogFormat;
 import dev.quorate.daemon.metrics.Metrics;
+import dev.quorate.io.Shutdown;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.host.local.OomScore;
 import dev.quorate.manager.host.ssh.SshConnection;
@@ -233,23 +234,11 @@ public final class DaemonRunCommand extends BaseCommand {
                                 loaded.certificate(),
                                 MonotonicClock.SYSTEM),
                         loops.ports());
-        var hook = new Thread(() -> stop(daemon), "stop");
-        Runtime.getRuntime().addShutdownHook(hook);
-        try {
+        // A daemon that fails keeps its own exit code, because the action is then gone.
+        try (var _ = Shutdown.onSignal(() -> stop(daemon))) {
             daemon.run();
-        } finally {
-            removeHook(hook);
         }
         return ExitCode.DONE;
-    }
-
-    /// Removes the hook, so that a daemon that fails keeps its own exit code.
-    private static void removeHook(Thread hook) {
-        try {
-            Runtime.getRuntime().removeShutdownHook(hook);
-        } catch (IllegalStateException stoppedBySignal) {
-            // The JVM is already shutting down, and the hook will end the process.
-        }
     }
 
     /// Exits with code 0 after a clean shutdown, regardless of the signal.
@@ -258,7 +247,7 @@ public final class DaemonRunCommand extends BaseCommand {
             var stopped = daemon.stop(STOP_TIMEOUT);
             SshConnection.closeAll();
             if (stopped) {
-                Runtime.getRuntime().halt(ExitCode.DONE);
+                Shutdown.exitWith(ExitCode.DONE);
             }
         } catch (InterruptedException told) {
             Thread.currentThread().interrupt();

@@ -4,6 +4,7 @@ import dev.quorate.app.cluster.EtcdctlGuard;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.YesOption;
+import dev.quorate.io.ChildProcesses;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.release.EtcdBinary;
 
@@ -69,6 +70,6 @@ public final class EtcdctlCommand extends BaseCommand {
                         .remove("ETCDCTL_" + flag.toUpperCase(Locale.ROOT).replace('-', '_'));
             }
         }
-        return etcdctl.start().waitFor();
+        return ChildProcesses.start(etcdctl).waitFor();
     }
 }

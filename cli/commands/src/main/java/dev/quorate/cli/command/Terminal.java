@@ -15,8 +15,8 @@ import dev.quorate.cli.output.Documents;
 import dev.quorate.cli.output.Format;
 import dev.quorate.cli.output.Progress;
 import dev.quorate.cli.output.RowStream;
-import dev.quorate.cli.output.ShutdownHook;
 import dev.quorate.cli.output.Table;
+import dev.quorate.io.Shutdown;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.claim.SettingsConfirmation;
 import dev.quorate.manager.claim.UnconfirmedSettings;
@@ -36,7 +36,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Prints a command's output and prompts for confirmation. Results go to standard output, and
 /// everything else to standard error.
@@ -235,16 +237,29 @@ public final class Terminal implements ProgressListener {
 
     @Override
     public Scope interruptible(String state, Remedy resume) {
+        return onInterruption(() -> List.of(state), resume);
+    }
+
+    @Override
+    public Scope resumable(Supplier<List<String>> checkpoints) {
+        return onInterruption(
+                () -> Stream.concat(Stream.of(RESUMABLE), checkpoints.get().stream()).toList(),
+                Remedy.repeat());
+    }
+
+    private Scope onInterruption(Supplier<List<String>> state, Remedy resume) {
         String again = rendered(resume);
-        return ShutdownHook.of(() -> {
-            if (environment.terminal()) {
-                // The terminal has echoed ^C on this line.
-                note("");
-            }
-            note("error: interrupted");
-            note("       " + state);
-            report(Kind.NEXT, again);
-        });
+        Shutdown.Registration notice =
+                Shutdown.afterSignal(() -> {
+                    if (environment.terminal()) {
+                        // The terminal has echoed ^C on this line.
+                        note("");
+                    }
+                    note("error: interrupted");
+                    state.get().forEach(line -> note("       " + line));
+                    report(Kind.NEXT, again);
+                });
+        return notice::close;
     }
 
     @Override

@@ -12,8 +12,8 @@ import dev.quorate.app.wiring.Services;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.ExitCode;
-import dev.quorate.cli.output.ShutdownHook;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.io.Shutdown;
 import dev.quorate.manager.json.JsonFormat;
 import dev.quorate.manager.state.etcd.EtcdStateSettings;
 
@@ -50,7 +50,7 @@ final class DemoShell implements AutoCloseable {
     private final boolean keep;
     private final Optional<DemoStore> userStore;
     private final CountDownLatch closed = new CountDownLatch(1);
-    private final ShutdownHook hook;
+    private final Shutdown.Registration hook;
     private Stopwatch timer = Stopwatch.start();
     private boolean printed;
 
@@ -78,7 +78,7 @@ final class DemoShell implements AutoCloseable {
                         new BufferedReader(Reader.nullReader()),
                         InstantSource.system());
         var demoThread = Thread.currentThread();
-        this.hook = ShutdownHook.of(() -> abort(demoThread));
+        this.hook = Shutdown.onSignal(() -> abort(demoThread));
     }
 
     /// Interrupts the demo and waits for its cleanup, because members outlive this process.

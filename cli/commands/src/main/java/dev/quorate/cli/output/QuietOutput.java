@@ -1,5 +1,7 @@
 package dev.quorate.cli.output;
 
+import dev.quorate.io.Shutdown;
+
 import picocli.CommandLine;
 
 import java.io.PrintWriter;
@@ -23,7 +25,7 @@ public final class QuietOutput extends Writer {
         var quiet = new QuietOutput(line.getErr());
         line.setOut(new PrintWriter(Writer.nullWriter())).setErr(new PrintWriter(quiet, true));
         boolean succeeded = false;
-        try (var _ = ShutdownHook.of(quiet::release)) {
+        try (var _ = Shutdown.onSignal(quiet::release)) {
             int code = command.getAsInt();
             succeeded = code == ExitCode.DONE;
             return code;

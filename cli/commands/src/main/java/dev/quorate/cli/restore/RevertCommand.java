@@ -22,7 +22,7 @@ import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.option.WindowOptions;
 import dev.quorate.cli.output.ExitCode;
-import dev.quorate.cli.output.ShutdownHook;
+import dev.quorate.io.Shutdown;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.revert.RevertCommands;
 import dev.quorate.restore.revert.RevertWindow;
@@ -192,7 +192,7 @@ public final class RevertCommand extends BaseCommand {
             revert.confirm(
                     terminal(), plan.cluster(), Text.count(plan.writes(), "key"), plan.deletions());
         }
-        try (var _ = ShutdownHook.of(plan::interrupt)) {
+        try (var _ = Shutdown.onSignal(plan::interrupt)) {
             return service.apply(plan, caller(), terminal());
         }
     }

@@ -2,6 +2,7 @@ package dev.quorate.cli.startup;
 
 import dev.quorate.cli.Main;
 import dev.quorate.cli.command.Environment;
+import dev.quorate.io.ChildProcesses;
 import dev.quorate.io.DurableFiles;
 
 import picocli.CommandLine;
@@ -57,14 +58,14 @@ final class StartupTraining {
         var java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         var classPath = System.getProperty("java.class.path");
         var process =
-                new ProcessBuilder(
-                                java,
-                                "-cp",
-                                classPath,
-                                TrainingCluster.class.getName(),
-                                stateRoot.toString())
-                        .redirectError(Redirect.DISCARD)
-                        .start();
+                ChildProcesses.start(
+                        new ProcessBuilder(
+                                        java,
+                                        "-cp",
+                                        classPath,
+                                        TrainingCluster.class.getName(),
+                                        stateRoot.toString())
+                                .redirectError(Redirect.DISCARD));
         try (var ready = process.inputReader()) {
             // If the cluster did not start, the cache is smaller and commands start slightly
             // slower.

@@ -7,6 +7,7 @@ import dev.quorate.certs.AlternativeName;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.cli.Main;
 import dev.quorate.cli.command.Environment;
+import dev.quorate.io.ChildProcesses;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.control.ManagedCluster;
@@ -118,13 +119,13 @@ public final class TrainingCluster implements AutoCloseable {
         if (!Files.exists(etcd)) {
             Files.createSymbolicLink(etcd, Path.of("/bin/sh"));
         }
-        return new ProcessBuilder(
+        return ChildProcesses.start(
+                new ProcessBuilder(
                         etcd.toString(),
                         "-c",
                         "read -r _",
                         "sh",
-                        "--data-dir=" + host.localDataDir())
-                .start();
+                        "--data-dir=" + host.localDataDir()));
     }
 
     @Override

@@ -296,7 +296,15 @@ public record Pages(
         return render(
                 status,
                 "error",
-                Map.of("frame", frame, "problem", problem, "remedy", remedy, "needsSession", status == 401));
+                Map.of(
+                        "frame",
+                        frame,
+                        "problem",
+                        problem,
+                        "remedy",
+                        remedy,
+                        "needsSession",
+                        status == 401));
     }
 
     static Response render(int status, String template, Map<String, Object> parameters) {

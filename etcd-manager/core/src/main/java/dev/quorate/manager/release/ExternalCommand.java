@@ -2,6 +2,7 @@ package dev.quorate.manager.release;
 
 import dev.quorate.Text;
 import dev.quorate.Waiting;
+import dev.quorate.io.ChildProcesses;
 
 import java.io.ByteArrayOutputStream;
 import java.io.File;
@@ -55,7 +56,7 @@ public record ExternalCommand(
                         .redirectErrorStream(true);
         builder.environment().clear();
         builder.environment().putAll(environment);
-        var process = builder.start();
+        var process = ChildProcesses.start(builder);
         try (var _ = Waiting.on(arguments.getFirst())) {
             if (input.length > 0) {
                 Thread.ofVirtual().start(() -> feed(process, input));

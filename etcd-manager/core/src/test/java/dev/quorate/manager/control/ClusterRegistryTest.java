@@ -165,7 +165,9 @@ class ClusterRegistryTest {
     void drillReservesItsPorts() throws Exception {
         prepare();
         var drill = choosingTheSame().create("c", 1, EtcdVersion.DEFAULT, directory.resolve("d"));
-        var place = ManagerState.open(DurableFiles.directory(stateDirectory.drills().resolve("c")));
+        var place =
+                ManagerState.open(
+                        DurableFiles.directory(stateDirectory.drills().resolve("c/drill")));
         new ClusterRegistry(place, ClusterConnector.system(InstantSource.system()), new Random(1))
                 .prepare(drill, "", Optional.empty())
                 .close();

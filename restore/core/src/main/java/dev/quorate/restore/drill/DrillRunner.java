@@ -52,7 +52,7 @@ import java.util.function.Consumer;
 
 /// Runs a restore drill with the steps of a real restore, which are those of [SnapshotRebuilder]
 /// and [ClusterStarter]. It then compares every key, decodes Kubernetes objects, and removes the
-/// scratch cluster. If a drill is interrupted, the next drill of the same cluster cleans up.
+/// scratch cluster.
 public final class DrillRunner {
     private static final Duration READ_DEADLINE = Duration.ofSeconds(60);
 

@@ -6,9 +6,11 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.io.Shutdown;
 import dev.quorate.manager.host.local.EtcdProcesses;
 import dev.quorate.manager.host.local.OomScore;
 import dev.quorate.manager.host.local.ScratchAccount;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.state.directory.ManagerState;
 
@@ -81,12 +83,13 @@ final class DrillWorkspace implements AutoCloseable {
 
     /// Creates the state directory, whose members run unprivileged if this process can change user.
     ManagerState managerState(EtcdBinaries binaries) throws IOException, InterruptedException {
-        var account = ScratchAccount.of(binaries, DurableFiles.directory(directory));
+        Path root = DurableFiles.directory(ScratchDirectory.at(directory).named("drill"));
+        var account = ScratchAccount.of(binaries, root);
         if (account.isPresent()) {
-            account.get().assignTo(directory);
+            account.get().assignTo(root);
         }
-        OomScore.raiseForMembersOf(directory);
-        return ManagerState.open(directory);
+        OomScore.raiseForMembersOf(root);
+        return ManagerState.open(root);
     }
 
     private void clear() throws IOException, InterruptedException {
@@ -101,6 +104,8 @@ final class DrillWorkspace implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
+        // If the shutdown hook has killed the members, the drill has no result.
+        Shutdown.blockIfExiting();
         boolean interrupted = Thread.interrupted();
         try {
             clear();

@@ -6,6 +6,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.backup.snapshot.bolt.DatabaseWriter;
+import dev.quorate.io.ChildProcesses;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.apply.RestoredData;
@@ -219,8 +220,9 @@ public record EtcdutlRestore(
         Files.createDirectories(near);
         delete(member, near);
         DiskReserve.require(near, snapshot.toFile().length() + WAL_BYTES);
-        var directory = directory(member, near);
-        var output = output(member, near);
+        DurableFiles.directory(container(member, near));
+        Path directory = DurableFiles.directory(directory(member, near));
+        Path output = directory.resolve("output.log");
         var account =
                 unprivileged ? ScratchAccount.of(binaries, near) : Optional.<ScratchAccount>empty();
         Path data = data(target);
@@ -273,12 +275,11 @@ public record EtcdutlRestore(
     /// be writing.
     @Override
     public void delete(String member, Path near) throws IOException, InterruptedException {
-        var directory = directory(member, near);
+        Path directory = container(member, near);
         if (!new EtcdProcesses(directory).killAll(END_DEADLINE)) {
             throw failed(member, "the process of an earlier run does not exit");
         }
         DurableFiles.deleteTree(directory);
-        Files.deleteIfExists(output(member, near));
     }
 
     /// Returns the directory in which a host's data is prepared. The data for a server is prepared
@@ -288,8 +289,13 @@ public record EtcdutlRestore(
         return host.local() ? RestoredData.near(host) : snapshot.resolveSibling("");
     }
 
-    private static Path directory(String member, Path near) {
+    /// Has a fixed name, so that a restore finds what an earlier run has left on the host's disk.
+    private static Path container(String member, Path near) {
         return near.resolve("." + member + ".restoring");
+    }
+
+    private static Path directory(String member, Path near) {
+        return new ScratchDirectory(container(member, near)).named("member");
     }
 
     /// Before 3.5, the tool refuses a data directory that exists, so a [ScratchAccount] gets its
@@ -300,10 +306,6 @@ public record EtcdutlRestore(
 
     private static Path database(Target target) {
         return data(target).resolve(DATABASE);
-    }
-
-    private static Path output(String member, Path near) {
-        return near.resolve("." + member + ".restoring.log");
     }
 
     private List<String> command(String member, NewCluster formed, Path directory)
@@ -332,7 +334,7 @@ public record EtcdutlRestore(
         // Only etcdctl before 3.4 needs this. The environment is otherwise cleared because the tool
         // also reads its flags from ETCD_* and ETCDCTL_*.
         tool.environment().putAll(Map.of("ETCDCTL_API", "3", "PATH", "/usr/bin:/bin"));
-        return tool.redirectErrorStream(true).redirectOutput(output.toFile()).start();
+        return ChildProcesses.start(tool.redirectErrorStream(true).redirectOutput(output.toFile()));
     }
 
     private static String urlOf(String member, List<Peer> peers) {

@@ -6,6 +6,7 @@ import dev.quorate.Remedy;
 import dev.quorate.ShellText;
 import dev.quorate.Text;
 import dev.quorate.certs.Tls;
+import dev.quorate.io.ChildProcesses;
 import dev.quorate.io.InvalidYamlException;
 import dev.quorate.io.UserText;
 import dev.quorate.io.YamlInput;
@@ -396,7 +397,7 @@ final class KubeconfigReader {
                         .put("kind", "ExecCredential");
         request.putObject("spec").put("interactive", false);
         builder.environment().put("KUBERNETES_EXEC_INFO", request.toString());
-        var process = builder.start();
+        var process = ChildProcesses.start(builder);
         process.getOutputStream().close();
         try (var out = process.getInputStream()) {
             var printed = out.readAllBytes();

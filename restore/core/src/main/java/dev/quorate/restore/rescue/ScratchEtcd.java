@@ -7,6 +7,7 @@ import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
+import dev.quorate.io.ChildProcesses;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.apply.RestoredData.NewCluster;
 import dev.quorate.manager.host.FailureClassifier;
@@ -105,7 +106,7 @@ record ScratchEtcd(EtcdBinaries binaries, Path directory) {
                         .redirectOutput(log.toFile());
         builder.environment().clear();
         var database = data.resolve("member/snap/db");
-        var process = builder.start();
+        var process = ChildProcesses.start(builder);
         try {
             OomScore.raiseForScratch(process);
             var changed = Files.getLastModifiedTime(database);

@@ -1,5 +1,6 @@
 package dev.quorate.restore.install;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -57,7 +58,24 @@ class EtcdutlRestoreTest {
     }
 
     @Test
-    void hashesTheSnapshotThatAnInterruptedRestoreHasKept(@TempDir Path root) throws Exception {
+    void keptSnapshotReplacesOneThatNoRecordNames(@TempDir Path root) throws Exception {
+        try (Cluster cluster = restoredCluster(root);
+                var snapshot =
+                        new ScratchSnapshot(
+                                cluster, failingTool(root, ""), EtcdutlRestore::forSnapshot)) {
+            Path scratch = cluster.state().scratch();
+            Files.createFile(cluster.state().snapshot(cluster.record().incarnation()));
+            Files.createFile(scratch.resolve("c-g1799000000-0a.db"));
+            Files.createFile(scratch.resolve("c-1-revision-40.db"));
+
+            snapshot.keep(new Incarnation("c-g1799000001-0b"));
+
+            assertThat(scratch.toFile().list())
+                    .containsOnly("c-g1799000001-0b.db", "c-1-revision-40.db");
+        }
+    }
+
+    private static Cluster restoredCluster(Path root) throws Exception {
         ManagedSpec spec =
                 new LocalClusterSpec((_, _) -> List.of(new PortPair(20_000, 21_000)), Set.of())
                         .create("c", 1, EtcdVersion.DEFAULT, root.resolve("data"));
@@ -66,8 +84,13 @@ class EtcdutlRestoreTest {
                         ManagerState.open(root.resolve("home")),
                         ClusterConnector.system(InstantSource.system()),
                         new Random(1));
+        return registry.prepare(spec, "c/x@40", Optional.empty());
+    }
+
+    @Test
+    void hashesTheSnapshotThatAnInterruptedRestoreHasKept(@TempDir Path root) throws Exception {
         var peers = List.of(new Peer("c-1", "https://127.0.0.1:2380"));
-        try (Cluster cluster = registry.prepare(spec, "c/x@40", Optional.empty());
+        try (Cluster cluster = restoredCluster(root);
                 var kept =
                         new ScratchSnapshot(
                                 cluster,

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.snapshot.SnapshotBytes;
 import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.restore.rescue.RescueResult.Range;
 import dev.quorate.restore.rescue.read.Damage;
 import dev.quorate.restore.rescue.read.StoppedMember;
@@ -270,7 +271,7 @@ class RescueTest {
     }
 
     private RescueResult rescue(List<StoppedMember> members) throws Exception {
-        try (var work = new TemporaryDirectory(directory.resolve("work"))) {
+        try (var work = new TemporaryDirectory(new ScratchDirectory(directory))) {
             Rescue.Binaries etcd =
                     () -> {
                         try (var base = SnapshotFile.open(work.resolve("replay/base.db", 0))) {

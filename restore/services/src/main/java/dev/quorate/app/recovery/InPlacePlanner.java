@@ -241,8 +241,7 @@ public final class InPlacePlanner implements Closeable {
             InPlaceDriver.Layout layout)
             throws IOException, InterruptedException {
         var work =
-                new TemporaryDirectory(
-                        ScratchDirectory.at(cluster().handle().state().scratch()).newFile());
+                new TemporaryDirectory(ScratchDirectory.at(cluster().handle().state().scratch()));
         resources.push(work::close);
         Stopwatch comparing = Stopwatch.start(cluster().handle().clock());
         RecoverySourceSelector.Choice choice =

@@ -176,9 +176,9 @@ public final class InPlaceRun {
         time.skip();
         EtcdBinaries etcd = binariesFor(confirmed);
         try (HeldLock lock = takeOperationLock();
-                var _ = progress.resumable();
                 survivorCopy;
-                var source = new ScratchSnapshot(handle, etcd, tool)) {
+                var source = new ScratchSnapshot(handle, etcd, tool);
+                var _ = progress.resumable(source::describeCheckpoints)) {
             requireUnchangedSincePlan();
             var replacement = new DataReplacement(handle.state(), cluster.driver(), source, lock);
             try {

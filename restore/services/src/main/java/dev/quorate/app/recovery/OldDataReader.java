@@ -65,8 +65,7 @@ final class OldDataReader implements Closeable {
         this.cluster = cluster;
         this.binaries = binaries;
         this.progress = progress;
-        this.work =
-                new TemporaryDirectory(ScratchDirectory.at(cluster.state().scratch()).newFile());
+        this.work = new TemporaryDirectory(ScratchDirectory.at(cluster.state().scratch()));
     }
 
     /// Returns empty if no directory can be read.

@@ -21,7 +21,7 @@ public record CopiedDataReader(StoredClusterState state) implements DataDiagnosi
     public Optional<DataCheck.Finding> read(
             DataDiagnosis.Source hosts, HostSpec host, DataFiles files)
             throws IOException, InterruptedException {
-        try (var work = new TemporaryDirectory(ScratchDirectory.at(state.scratch()).newFile())) {
+        try (var work = new TemporaryDirectory(ScratchDirectory.at(state.scratch()))) {
             // A server sends an archive, which is unpacked next to itself.
             Path copy = work.resolve("member", 2 * files.bytes());
             hosts.copy(host, copy);

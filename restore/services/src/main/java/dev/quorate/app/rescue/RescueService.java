@@ -14,6 +14,7 @@ import dev.quorate.backup.foreign.DamagedFile;
 import dev.quorate.backup.foreign.MissingWrites;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.InstalledRelease;
 import dev.quorate.manager.release.Machine;
@@ -180,10 +181,7 @@ public final class RescueService implements Closeable {
                 version.isPresent()
                         ? installer.binaries(version.get(), progress)
                         : binaries(minor, progress);
-        // The fixed name lets this run delete the copies of a killed one.
-        Path temporary = file.resolveSibling("." + file.getFileName() + ".rescuing");
-        DurableFiles.deleteTree(temporary);
-        try (var work = new TemporaryDirectory(temporary);
+        try (var work = new TemporaryDirectory(ScratchDirectory.beside(file));
                 var _ = progress.interruptible(UNCHANGED)) {
             Path written = work.resolve("rescued.db", 0);
             var options =

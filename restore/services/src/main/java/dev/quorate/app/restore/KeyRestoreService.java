@@ -17,6 +17,7 @@ import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.restore.keys.BackupKey;
 import dev.quorate.restore.keys.BackupKeys;
@@ -192,8 +193,7 @@ public final class KeyRestoreService {
             selection.keys().forEach(_ -> count[0]++);
             return new Export(file.toString(), count[0], true);
         }
-        var partial = file.resolveSibling("." + file.getFileName() + ".partial");
-        Files.deleteIfExists(partial);
+        Path partial = ScratchDirectory.beside(file).newHiddenFile();
         try (var channel = DurableFiles.create(partial)) {
             var out = new BufferedOutputStream(Channels.newOutputStream(channel));
             selection

@@ -10,8 +10,10 @@ import dev.quorate.app.restore.RestoreRequest.NewCluster;
 import dev.quorate.app.restore.RestoreRequest.ToFile;
 import dev.quorate.app.restore.RestoreRequest.Undecided;
 import dev.quorate.app.restore.RestoreService.Plan;
+import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.repository.EncryptionGate;
 import dev.quorate.backup.snapshot.rebuild.Trailer;
+import dev.quorate.io.Shutdown;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.host.local.ScratchDirectory;
 import dev.quorate.restore.PhaseClock;
@@ -24,6 +26,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 
 /// Runs the plan of a restore into a new cluster or a snapshot file.
 public final class RestoreRun {
@@ -70,8 +75,13 @@ public final class RestoreRun {
         var plan = planned.restore();
         var time = new PhaseClock(clock);
         var binaries = installer.binaries(plan.options().version(), progress);
+        // The state may be in etcd, which cannot be read once the cleanup has begun.
+        var checkpoint = new AtomicReference<List<String>>(List.of());
         try (var cluster = prepare(planned, destination, caller);
-                var _ = progress.resumable();
+                var _ =
+                        Shutdown.onSignal(
+                                () -> checkpoint.set(Restorer.describeCheckpoint(cluster)));
+                var _ = progress.resumable(() -> Objects.requireNonNull(checkpoint.get()));
                 var transfer = progress.transfer()) {
             var report =
                     new Restorer(planned.repository(), plan, clock)
@@ -125,16 +135,16 @@ public final class RestoreRun {
         }
     }
 
-    /// Writes to a temporary directory next to the file. The next run removes the leftovers of a
-    /// killed one.
+    /// Writes to a temporary directory next to the file.
     private RestoreResult restoreFile(Plan planned, Path file, ProgressListener progress)
             throws IOException, InterruptedException {
 
         var plan = planned.restore();
 
         var time = new PhaseClock(clock);
-        var staging = ScratchDirectory.at(stagingDirectory(file));
-        try (var transfer = progress.transfer()) {
+        try (var work = new TemporaryDirectory(ScratchDirectory.beside(file));
+                var transfer = progress.transfer()) {
+            var staging = ScratchDirectory.at(work.resolve("restoring", 0));
             var partial = staging.newFile();
             var rebuilt =
                     new SnapshotRebuilder(planned.repository(), plan, clock)
@@ -153,12 +163,6 @@ public final class RestoreRun {
                     rebuilt.snapshot(),
                     planned.users(rebuilt.snapshot().chain()),
                     planned.times(time));
-        } finally {
-            staging.removeWhenEmpty();
         }
-    }
-
-    static Path stagingDirectory(Path file) {
-        return file.resolveSibling("." + file.getFileName() + ".restoring");
     }
 }

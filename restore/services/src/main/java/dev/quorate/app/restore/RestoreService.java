@@ -412,11 +412,8 @@ public final class RestoreService {
                     "directory %s is not writable".formatted(parent),
                     Remedy.check("choose a file in another directory"));
         }
-        // The run first removes the files that a killed run has left there.
-        if (!Files.exists(RestoreRun.stagingDirectory(file))) {
-            SnapshotRebuilder.requireSpace(
-                    plan.restore(), plan.scratch().directory(), file.resolveSibling(""));
-        }
+        SnapshotRebuilder.requireSpace(
+                plan.restore(), plan.scratch().directory(), file.resolveSibling(""));
     }
 
     private Plan planCluster(RestoreRequest request, NewCluster cluster, ProgressListener progress)

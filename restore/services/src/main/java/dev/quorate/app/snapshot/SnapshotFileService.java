@@ -190,7 +190,7 @@ public final class SnapshotFileService {
                                 "backup import -c " + cluster.name(),
                                 caller.user(),
                                 lockTimeout);
-                var temporary = new TemporaryDirectory(scope.scratch().newFile());
+                var temporary = new TemporaryDirectory(scope.scratch());
                 var transfer = progress.transfer()) {
             var snapshot = ForeignSnapshot.open(file, temporary, transfer);
             requireComplete(file, snapshot.missingWrites());
@@ -287,9 +287,9 @@ public final class SnapshotFileService {
             throws IOException, InterruptedException {
         var managerState = clusters.managerState();
         var scratch = ScratchDirectory.at(managerState.scratch());
-        var directory = new TemporaryDirectory(scratch.newFile());
+        var directory = new TemporaryDirectory(scratch);
         var missingWrites = new ArrayList<MissingWrites>();
-        try (var unpacked = new TemporaryDirectory(scratch.newFile());
+        try (var unpacked = new TemporaryDirectory(scratch);
                 var transfer = progress.transfer()) {
             var snapshot =
                     ForeignSnapshot.open(

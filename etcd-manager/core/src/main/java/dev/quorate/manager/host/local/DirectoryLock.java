@@ -3,6 +3,7 @@ package dev.quorate.manager.host.local;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.io.ChildProcesses;
 import dev.quorate.io.DurableFiles;
 
 import java.io.IOException;
@@ -38,7 +39,10 @@ final class DirectoryLock implements AutoCloseable {
             // The lock file is never deleted, because that would allow two holders.
         }
         var command = List.of("flock", "-w", WAIT_SECONDS, "-x", paths.lock().toString(), "cat");
-        var holder = new ProcessBuilder(command).redirectError(Redirect.DISCARD).start();
+        // The lock must last as long as any thread can move data. The holder exits with its input.
+        var holder =
+                ChildProcesses.startDetached(
+                        new ProcessBuilder(command).redirectError(Redirect.DISCARD));
         var lock = new DirectoryLock(holder);
         if (lock.isHeld()) {
             return lock;

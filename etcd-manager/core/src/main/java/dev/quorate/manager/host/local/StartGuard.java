@@ -5,6 +5,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
+import dev.quorate.io.ChildProcesses;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.host.GuardRefusal;
@@ -114,11 +115,11 @@ final class StartGuard {
                 builder.environment().put("SWITCH_USER", String.join(" ", user.switchUser())));
         builder.environment().putAll(environment(System.getenv()));
         builder.environment().put("OOM_SCORE_ADJ", Integer.toString(OomScore.ofMember(stateRoot)));
-        return builder.directory(new File("/"))
+        builder.directory(new File("/"))
                 .redirectInput(Redirect.from(new File("/dev/null")))
                 .redirectOutput(Redirect.appendTo(paths.log().toFile()))
-                .redirectErrorStream(true)
-                .start();
+                .redirectErrorStream(true);
+        return ChildProcesses.startDetached(builder);
     }
 
     /// Builds a minimal environment, because etcd treats `ETCD_…` variables as flags.

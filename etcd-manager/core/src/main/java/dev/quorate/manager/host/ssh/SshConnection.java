@@ -7,6 +7,7 @@ import dev.quorate.Deadline;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Waiting;
+import dev.quorate.io.ChildProcesses;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
@@ -213,7 +214,7 @@ public final class SshConnection {
                 builder.environment().keySet().retainAll(List.of("PATH"));
             }
             outputFile.ifPresent(file -> builder.redirectOutput(file.toFile()));
-            process = builder.start();
+            process = ChildProcesses.start(builder);
         } catch (IOException e) {
             throw failures.notLaunched(e);
         }

@@ -22,6 +22,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -215,12 +216,21 @@ public final class ManagerState {
             return List.of();
         }
         var directories = new ArrayList<ManagerState>();
-        try (var places = Files.newDirectoryStream(drills, Files::isDirectory)) {
-            for (var place : places) {
+        for (Path ofCluster : subdirectories(drills)) {
+            for (Path place : subdirectories(ofCluster)) {
                 directories.add(open(place));
             }
         }
         return directories;
+    }
+
+    private static List<Path> subdirectories(Path directory) throws IOException {
+        try (var entries = Files.list(directory)) {
+            return entries.filter(Files::isDirectory).toList();
+        } catch (NoSuchFileException _) {
+            // The drill has just finished.
+            return List.of();
+        }
     }
 
     /// Returns the default backup store.

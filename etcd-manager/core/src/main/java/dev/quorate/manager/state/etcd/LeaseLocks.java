@@ -5,6 +5,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
+import dev.quorate.io.Shutdown;
 import dev.quorate.manager.etcd.grpc.KeyValueClient.Entry;
 import dev.quorate.manager.etcd.grpc.PrefixClient.Change;
 import dev.quorate.manager.etcd.grpc.PrefixClient.Guard;
@@ -325,6 +326,7 @@ final class LeaseLocks {
 
         @Override
         public void check() {
+            Shutdown.blockIfExiting();
             if (!exists()) {
                 throw LockManager.lockLost();
             }

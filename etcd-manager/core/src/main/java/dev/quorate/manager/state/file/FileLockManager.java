@@ -3,6 +3,7 @@ package dev.quorate.manager.state.file;
 import dev.quorate.Deadline;
 import dev.quorate.Remedy;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.io.Shutdown;
 import dev.quorate.manager.host.local.ProcessStart;
 import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.state.LockManager;
@@ -245,6 +246,7 @@ public record FileLockManager(Path directory, EpochSource past) implements Yield
 
         @Override
         public void check() throws IOException {
+            Shutdown.blockIfExiting();
             if (!last()) {
                 throw LockManager.lockLost();
             }
