@@ -239,7 +239,7 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
         // etcd-io/etcd#22472, #22401 and #22378
         defect(
                         "a power loss can lose the snapshot that a member has just received",
-                        "3.5.37",
+                        "3.5.35",
                         "3.6.15",
                         "3.7.2")
                 .ifPresent(defects::add);
