@@ -54,7 +54,7 @@ class StoredFormatsTest {
                     "backup.status.ArchiveWatermark",
                     "backup.status.ArchiverHeartbeat",
                     "app.status.model.DaemonRecipients",
-                    "app.cluster.DataComparison",
+                    "manager.plan.model.DataComparison",
                     "backup.status.LatestBackup",
                     "manager.apply.EndpointsHook$LastRun",
                     "manager.apply.EndpointsHook$Baseline",

@@ -202,6 +202,28 @@ class AdoptedMemberScenariosTest {
                 });
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"KUBEADM", "SYSTEMD"})
+    void replacesNothingWhileTheOtherVotersDisagree(InstallationKind installation)
+            throws IOException {
+        AdoptedStory.play(
+                installation,
+                story -> {
+                    story.stopWriting();
+                    story.run("backup now").expect(0);
+                    story.empty(1);
+                    story.deployment.wrongHashOn = 3;
+
+                    story.expectRefusal(REPLACE, "no majority agrees", "--latest --in-place");
+
+                    assertThat(story.run("cluster status").out()).contains("no majority agrees");
+
+                    story.deployment.wrongHashOn = 0;
+                    story.run("restore run --latest --in-place --confirm prod").expect(0);
+                    assertThat(story.run("cluster status").out()).doesNotContain("differs");
+                });
+    }
+
     @Test
     void reportsADifferentHashAndItsRemedyWorks() throws IOException {
         AdoptedStory.play(
@@ -209,6 +231,8 @@ class AdoptedMemberScenariosTest {
                 story -> {
                     story.empty(1);
                     story.deployment.wrongHashOn = 3;
+                    // The comparison of the leader is over by then.
+                    story.deployment.hashIsWrong = () -> !story.owner.changes().isEmpty();
 
                     CommandRun run = story.run(REPLACE + " --yes");
 

@@ -332,10 +332,25 @@ class AdoptedRepairScenariosTest {
                 story -> {
                     story.automate();
                     story.deployment.wrongHashOn = 3;
+                    // The comparison of the leader is over by then.
+                    story.deployment.hashIsWrong = () -> !story.owner.changes().isEmpty();
                     story.empty(1);
                     story.awaitWhole();
 
                     story.expectNoRepair("VERIFICATION_FAILED");
+                });
+    }
+
+    @Test
+    void replacesNothingWhileTheOtherVotersDisagree() throws IOException {
+        AdoptedStory.play(
+                InstallationKind.SYSTEMD,
+                story -> {
+                    story.automate();
+                    story.deployment.wrongHashOn = 3;
+                    story.empty(1);
+
+                    story.expectNoRepair("LEADER_IN_DOUBT");
                 });
     }
 

@@ -149,7 +149,11 @@ final class DataClient extends ForwardingEtcd implements WatchClient {
         if (!readable(endpoint, at, deadline)) {
             throw new EtcdException(Kind.OUT_OF_RANGE, "revision " + at);
         }
-        int error = site.hostOf(endpoint) == deployment.wrongHashOn ? 1 : 0;
+        int error =
+                site.hostOf(endpoint) == deployment.wrongHashOn
+                                && deployment.hashIsWrong.getAsBoolean()
+                        ? 1
+                        : 0;
         return new MemberHash(
                 new MemberId(member.memberId()),
                 at,

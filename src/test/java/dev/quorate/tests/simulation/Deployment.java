@@ -45,6 +45,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
@@ -95,6 +96,9 @@ final class Deployment implements Site, AutoCloseable {
 
     /// The host whose member reports another HashKV than its data has, or 0.
     int wrongHashOn;
+
+    /// Whether that member's HashKV is already wrong.
+    BooleanSupplier hashIsWrong = () -> true;
 
     /// What the members of an adopted cluster present to their peers; empty if that is unreadable.
     Optional<X509Certificate> peerCertificate = Optional.empty();

@@ -78,8 +78,12 @@ record AdoptedCommands(Quorate quorate) {
                                                     each.entries().stream()
                                                             .anyMatch(entry ->
                                                                     entry.step().orElse(null)
-                                                                            instanceof
-                                                                            PlanStep.CompareData))
+                                                                                    instanceof
+                                                                                    PlanStep
+                                                                                                    .CompareData
+                                                                                            step
+                                                                            && !step
+                                                                                    .comparesLeader()))
                                             .count()
                                     == count);
         } finally {

@@ -36,7 +36,7 @@ public final class Databases {
 
     /// Changes a value in the file of a running member, as a faulty disk would. bbolt has no page
     /// checksums.
-    static void corrupt(Path dataDirectory, String value) throws IOException {
+    public static void corrupt(Path dataDirectory, String value) throws IOException {
         var file = dataDirectory.resolve("member/snap/db");
         var content =
                 await(
@@ -51,7 +51,7 @@ public final class Databases {
         }
     }
 
-    static List<JsonNode> mismatches(Quorate quorate, String cluster) {
+    public static List<JsonNode> mismatches(Quorate quorate, String cluster) {
         return quorate.run("cluster", "status", cluster, "-o", "json")
                 .json()
                 .path("conditions")

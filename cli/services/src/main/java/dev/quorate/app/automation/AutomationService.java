@@ -13,7 +13,6 @@ import dev.quorate.app.backup.CopyService;
 import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.backup.NodeFileSource;
 import dev.quorate.app.certs.AutomaticRenewal;
-import dev.quorate.app.cluster.DataComparison;
 import dev.quorate.app.cluster.IncompleteLifecycle;
 import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.recovery.SplitBrainService;
@@ -39,6 +38,7 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Probes;
+import dev.quorate.manager.plan.model.DataComparison;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
@@ -410,9 +410,8 @@ public final class AutomationService {
     /// status. An inconclusive comparison keeps the last result.
     public void compareData(StoredClusterState state) throws InterruptedException {
         try (var cluster = open(state)) {
-            var file = DataComparison.file(state);
             var recent =
-                    file.readIfValid()
+                    state.dataComparison()
                             .filter(last ->
                                     Duration.between(last.at(), clock().instant())
                                                     .abs()
@@ -427,12 +426,12 @@ public final class AutomationService {
                     new DataComparer(cluster.etcd(), !cluster.can(Capability.GUARD_HISTORY))
                             .compare(
                                     cluster.observe(Cluster.PROBE_TIMEOUT),
-                                    file.readIfValid()
+                                    state.dataComparison()
                                             .map(DataComparison::differing)
                                             .orElse(List.of()));
             if (result.isPresent()) {
                 watch(state).check();
-                file.write(result.get());
+                state.write(result.get());
             }
         } catch (EtcdException | IOException | OperatorException e) {
             LOG.atDebug()

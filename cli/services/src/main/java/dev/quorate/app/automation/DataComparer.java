@@ -1,12 +1,12 @@
 package dev.quorate.app.automation;
 
-import dev.quorate.app.cluster.DataComparison;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.plan.model.DataComparison;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Duration;

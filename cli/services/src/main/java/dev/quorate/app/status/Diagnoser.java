@@ -109,9 +109,12 @@ record Diagnoser(Cluster cluster, ClusterView view) {
                 && new Planner().decide(cluster.spec(), view, history, view.at()) instanceof Wait) {
             return Optional.empty();
         }
-        // Recording a member ID is bookkeeping, not a repair.
+        // Recording a member ID is bookkeeping, not a repair, and a comparison changes nothing.
         boolean repairsNothing =
-                preview.steps().stream().allMatch(next -> next.step() instanceof RecordMemberId);
+                preview.steps().stream()
+                        .allMatch(next ->
+                                next.step() instanceof RecordMemberId
+                                        || next.step().comparesLeader());
         // Neither a pause, a full database nor a member with other settings keeps a command from
         // repairing.
         if (repairsNothing

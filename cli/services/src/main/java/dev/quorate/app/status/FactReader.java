@@ -5,7 +5,6 @@ import dev.quorate.OperatorException;
 import dev.quorate.Problem;
 import dev.quorate.Subcommand;
 import dev.quorate.app.backup.ControlPlaneBackup;
-import dev.quorate.app.cluster.DataComparison;
 import dev.quorate.app.kit.KitRecord;
 import dev.quorate.app.status.model.BackupDoubts;
 import dev.quorate.app.status.model.BackupStatus;
@@ -328,7 +327,7 @@ public record FactReader(
                 findings.map(HistoryFindings::branches).orElse(List.of()),
                 findings.map(HistoryFindings::mismatches).orElse(List.of()),
                 findings.flatMap(HistoryFindings::lost),
-                DataComparison.file(state).readIfValid(),
+                state.dataComparison(),
                 ReturnedCopies.read(state, view),
                 mostVoters(spec));
     }

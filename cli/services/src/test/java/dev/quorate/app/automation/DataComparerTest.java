@@ -2,8 +2,8 @@ package dev.quorate.app.automation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.app.cluster.DataComparison;
 import dev.quorate.manager.etcd.MemberHash;
+import dev.quorate.manager.plan.model.DataComparison;
 import dev.quorate.manager.spec.value.MemberId;
 
 import org.junit.jupiter.api.Test;

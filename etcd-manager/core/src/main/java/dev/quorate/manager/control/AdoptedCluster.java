@@ -218,7 +218,7 @@ public final class AdoptedCluster extends Cluster {
             require(Capability.CHANGE_MEMBER_LIST);
         }
         Instant now = clock().instant();
-        return PlanPreview.of(
+        return context.preview(
                 spec(), context.observeFor(intent), history(intent, Map.of(), now), now);
     }
 

@@ -7,6 +7,7 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.apply.EndpointsHook;
+import dev.quorate.manager.apply.LeaderComparer;
 import dev.quorate.manager.apply.MemberPreflight;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.StepRunner;
@@ -19,10 +20,12 @@ import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.data.DataDiagnosis;
 import dev.quorate.manager.plan.model.ClusterHistory;
+import dev.quorate.manager.plan.model.DataEvidence;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
+import dev.quorate.manager.plan.preview.PlanPreview;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.MemberId;
@@ -127,7 +130,27 @@ public abstract sealed class ClusterContext permits ManagedContext, AdoptedConte
                 begun,
                 written,
                 ConditionTracker.conditions(state),
-                Suspensions.NONE);
+                Suspensions.NONE,
+                state.dataComparison());
+    }
+
+    /// Previews an operation. If damage is known, the comparison of the leader decides the plan, so
+    /// it is made now. Otherwise it is only listed, because hashing pauses writes.
+    PlanPreview preview(ClusterSpec spec, ClusterView view, ClusterHistory history, Instant now)
+            throws IOException, InterruptedException {
+        PlanPreview preview = PlanPreview.of(spec, view, history, now);
+        Optional<MemberView> leader = view.leader();
+        if (leader.isEmpty()
+                || !history.evidence().showsDamage(view)
+                || preview.steps().stream().noneMatch(next -> next.step().comparesLeader())) {
+            return preview;
+        }
+        DataEvidence found = leaderComparer().compare(leader.get().member().id(), view);
+        return PlanPreview.of(spec, view, history.with(found), now);
+    }
+
+    private LeaderComparer leaderComparer() {
+        return new LeaderComparer(etcd, state, clock);
     }
 
     /// An operation that is open for writing.
@@ -163,7 +186,7 @@ public abstract sealed class ClusterContext permits ManagedContext, AdoptedConte
         return new OperationRunner(
                         spec(),
                         views,
-                        executor,
+                        leaderComparer().before(executor),
                         Optional.empty(),
                         fence(),
                         preflightOf(opened),
@@ -254,7 +277,7 @@ public abstract sealed class ClusterContext permits ManagedContext, AdoptedConte
         return new OperationRunner(
                 spec,
                 views,
-                executor,
+                leaderComparer().before(executor),
                 hook(spec),
                 fence(),
                 preflightOf(opened),

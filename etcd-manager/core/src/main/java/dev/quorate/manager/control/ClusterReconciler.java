@@ -428,7 +428,8 @@ public final class ClusterReconciler implements ClusterMonitor {
                             begun,
                             written,
                             tracker.conditions(),
-                            cluster.state().suspensions());
+                            cluster.state().suspensions(),
+                            cluster.state().dataComparison());
             restarts = history.remediation().restarts();
             return history.with(ages.dated(history.remediation(), now)).unattended();
         };

@@ -2,6 +2,8 @@ package dev.quorate.manager.control;
 
 import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.ClusterHistory.OpenOperation;
+import dev.quorate.manager.plan.model.DataComparison;
+import dev.quorate.manager.plan.model.DataEvidence;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.PlanStep.AddLearner;
@@ -29,6 +31,7 @@ record HistoryBuilder(
     /// @param written the entries that this run has added to the journal
     /// @param conditions the member conditions observed by the daemon
     /// @param suspensions the pause and maintenance settings
+    /// @param comparison the last conclusive comparison of the members' data
     ClusterHistory with(
             String id,
             Intent intent,
@@ -36,7 +39,8 @@ record HistoryBuilder(
             Instant begun,
             List<JournalEntry> written,
             Map<MemberId, MemberCondition> conditions,
-            Suspensions suspensions) {
+            Suspensions suspensions,
+            Optional<DataComparison> comparison) {
         var starts = new HashMap<String, Integer>();
         var added = new HashMap<String, Integer>();
         var lastEffectAt = begun;
@@ -68,6 +72,7 @@ record HistoryBuilder(
                 folded.namesUsed(),
                 incarnation,
                 folded.remediation(conditions, suspensions),
-                folded.rollouts().turn());
+                folded.rollouts().turn(),
+                new DataEvidence(comparison, folded.leaderComparison()));
     }
 }

@@ -3,6 +3,7 @@ package dev.quorate.manager.control;
 import dev.quorate.manager.apply.RolloutHistory;
 import dev.quorate.manager.json.JsonFormat;
 import dev.quorate.manager.plan.model.ClusterHistory.Join;
+import dev.quorate.manager.plan.model.DataEvidence;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.PlanStep;
@@ -36,6 +37,7 @@ public final class JournalSummary {
     private final RemediationHistory remediation;
     private int initialNumberMax;
     private RolloutHistory rollouts = new RolloutHistory();
+    private Optional<DataEvidence.Attempt> leaderComparison = Optional.empty();
 
     private JournalSummary(
             List<JoinRequest> joins,
@@ -134,6 +136,7 @@ public final class JournalSummary {
                         remediation.copy(),
                         initialNumberMax);
         summary.rollouts = rollouts.copy();
+        summary.leaderComparison = leaderComparison;
         summary.rollouts.add(intent, written);
         written.forEach(summary::add);
         summary.remediation.add(intent, written);
@@ -146,7 +149,25 @@ public final class JournalSummary {
                 .ifPresent(step -> {
                     join(entry, step);
                     name(entry, step);
+                    comparison(entry, step);
                 });
+    }
+
+    private void comparison(JournalEntry entry, PlanStep step) {
+        if (entry.type() == Type.DONE
+                && step instanceof PlanStep.CompareData comparison
+                && step.comparesLeader()) {
+            leaderComparison =
+                    Optional.of(
+                            new DataEvidence.Attempt(
+                                    comparison.id(),
+                                    entry.at(),
+                                    OperationReport.StepReport.obstacleIn(entry)));
+        }
+    }
+
+    Optional<DataEvidence.Attempt> leaderComparison() {
+        return leaderComparison;
     }
 
     private void addInitialMembers(Intent intent) {

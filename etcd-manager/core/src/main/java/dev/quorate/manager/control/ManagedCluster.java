@@ -205,7 +205,7 @@ public final class ManagedCluster extends Cluster {
         if (deposed.isPresent()) {
             return new PlanPreview(List.of(), deposed.get());
         }
-        var preview = PlanPreview.of(wanted, view, history(intent, seen, now), now);
+        var preview = context.preview(wanted, view, history(intent, seen, now), now);
         var steps =
                 intent instanceof Intent.Start ? preview.steps() : preview.steps().subList(0, 0);
         boolean needsNoTls =

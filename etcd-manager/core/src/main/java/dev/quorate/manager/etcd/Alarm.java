@@ -17,6 +17,8 @@ public record Alarm(MemberId member, String name) {
     /// The name of the alarm for a database that has reached its quota.
     public static final String NOSPACE = "NOSPACE";
 
+    public static final String CORRUPT = "CORRUPT";
+
     /// Go's text form of AlarmMember. Since 3.7 its spacing varies between builds
     /// (`server/etcdserver/api/v3rpc/maintenance.go`, Status). An ID of 0 is omitted.
     private static final Pattern TEXT =

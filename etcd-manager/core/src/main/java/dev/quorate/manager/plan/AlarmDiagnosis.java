@@ -17,7 +17,7 @@ import java.util.TreeMap;
 /// because alarms prevent further damage.
 record AlarmDiagnosis(PlanContext context, ManagedSpec spec) {
     private static final String NOSPACE = Alarm.NOSPACE;
-    private static final String CORRUPT = "CORRUPT";
+    private static final String CORRUPT = Alarm.CORRUPT;
 
     /// Removing a member does not disarm its alarms.
     private static final String OF_REMOVED_MEMBER =
@@ -29,8 +29,7 @@ record AlarmDiagnosis(PlanContext context, ManagedSpec spec) {
         var corrupt = alarms.remove(CORRUPT);
         if (corrupt != null) {
             concerns.add(
-                    new Refuse(
-                            ErrorCode.CORRUPT, corrupt(corrupt), context.advice().forCorruption()));
+                    new Refuse(ErrorCode.CORRUPT, corrupt(corrupt), context.corruptionRemedy()));
         }
         var full = alarms.remove(NOSPACE);
         if (full != null) {
@@ -65,8 +64,7 @@ record AlarmDiagnosis(PlanContext context, ManagedSpec spec) {
         if (members(raisedBy).isEmpty() && !raisedBy.contains(MemberId.NONE)) {
             return OF_REMOVED_MEMBER.formatted(CORRUPT);
         }
-        return "etcd rejects writes (CORRUPT alarm): the members' data differs; the correct copy is"
-                + " unknown, so no member is replaced";
+        return "etcd rejects writes (CORRUPT alarm): the members' data differs, and the alarm does not show which copy is correct";
     }
 
     /// Explains a NOSPACE alarm. Replacing a member would not help, because the new database would

@@ -45,7 +45,7 @@ record DefragPlanner(PlanContext context, Intent.Defragment intent) {
             return new Refuse(
                     ErrorCode.CORRUPT,
                     "cannot defragment: etcd has raised a CORRUPT alarm",
-                    context.advice().forCorruption());
+                    context.corruptionRemedy());
         }
         // Waiting is not enough here, because the plan would omit a member whose size is unknown.
         if (!begun && !context.unhealthyVoters().isEmpty()) {

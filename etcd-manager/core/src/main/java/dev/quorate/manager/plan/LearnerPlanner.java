@@ -202,11 +202,25 @@ record LearnerPlanner(PlanContext context) {
                                     "the host is empty")
                     : remove(learner, "host %s is not empty".formatted(hostName));
         }
-        return context.guard()
-                .check(
-                        new StartMember(
-                                hostName, member, new StartMode.Join(peers(learner, member))),
-                        "a learner does not count toward quorum");
+        var start = new StartMember(hostName, member, new StartMode.Join(peers(learner, member)));
+        return checkLeader(learner)
+                .orElseGet(() ->
+                        context.guard().check(start, "a learner does not count toward quorum"));
+    }
+
+    /// Applies the [LeaderCheck] to a learner, because the leader may have changed since it was
+    /// added. A learner cannot be hashed, so it is removed if its data is in doubt.
+    Optional<Decision> checkLeader(MemberView learner) {
+        var check = new LeaderCheck(context);
+        Optional<Decision> first =
+                check.beforeCopy("learner %s is joining".formatted(learner.member().label()));
+        boolean refused =
+                first.orElse(null) instanceof Refuse refusal
+                        && refusal.code() == ErrorCode.LEADER_IN_DOUBT;
+        if (refused || (first.isEmpty() && check.mayHaveCopiedDamage())) {
+            return Optional.of(remove(learner, "it may have copied a leader with wrong data"));
+        }
+        return first;
     }
 
     private boolean permitted(DataOwner dataOwner) {
@@ -247,10 +261,9 @@ record LearnerPlanner(PlanContext context) {
         if (!learner.caughtUp(context.view().appliedIndexMax())) {
             return await(learner);
         }
-        return context.guard()
-                .check(
-                        new PromoteLearner(learner.member().id(), learner.member().label()),
-                        "the learner has caught up");
+        var promotion = new PromoteLearner(learner.member().id(), learner.member().label());
+        Decision next = context.guard().check(promotion, "the learner has caught up");
+        return next instanceof Refuse ? next : checkLeader(learner).orElse(next);
     }
 
     private Decision await(MemberView learner) {

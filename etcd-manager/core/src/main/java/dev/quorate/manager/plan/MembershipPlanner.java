@@ -143,9 +143,21 @@ record MembershipPlanner(PlanContext context) {
                                     spare.get(),
                                     "adding the replacement first preserves fault tolerance"));
         }
-        return spare.or(target::host).filter(HostView::reusable).isPresent()
-                ? removeVoter(target, reason)
-                : noHostForReplacement(target);
+        if (spare.or(target::host).filter(HostView::reusable).isEmpty()) {
+            return noHostForReplacement(target);
+        }
+        return removeForReplacement(target, removeVoter(target, reason), reason);
+    }
+
+    /// Lets the [LeaderCheck] come between the transfer of leadership and the removal, so that its
+    /// refusal leaves the cluster as it is.
+    ///
+    /// @param next the next decision toward the removal
+    Decision removeForReplacement(MemberView target, Decision next, String reason) {
+        if (next instanceof Decision.Proceed && !context.leads(target)) {
+            return new LeaderCheck(context).beforeRemoval(target, reason).orElse(next);
+        }
+        return next;
     }
 
     /// Refuses a removal that would leave the cluster one voter short.
@@ -283,13 +295,13 @@ record MembershipPlanner(PlanContext context) {
                             .formatted(JOINS_MAX, host.name()),
                     Subcommand.MEMBER_LOGS.on(context.spec().name()).with(host.name()));
         }
-        return context.guard()
-                .check(
-                        new AddLearner(
-                                host.name(),
-                                host.node().map(NodeView::member).orElseGet(context::nextName),
-                                host.peerUrl()),
-                        reason);
+        String member = host.node().map(NodeView::member).orElseGet(context::nextName);
+        Decision addition =
+                context.guard().check(new AddLearner(host.name(), member, host.peerUrl()), reason);
+        if (addition instanceof Refuse) {
+            return addition;
+        }
+        return new LeaderCheck(context).beforeCopy(reason).orElse(addition);
     }
 
     private Decision noVacantHost() {

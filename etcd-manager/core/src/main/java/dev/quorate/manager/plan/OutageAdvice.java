@@ -7,6 +7,7 @@ import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.plan.model.DataComparison;
 import dev.quorate.manager.plan.model.RestoreSuggestion;
 import dev.quorate.manager.spec.AdoptedAccess;
 import dev.quorate.manager.spec.AdoptedSpec;
@@ -165,7 +166,12 @@ public record OutageAdvice(ClusterSpec spec, ClusterView view) {
     /// that differs from the leader, even if the leader is wrong. A replacement would then copy the
     /// leader's data, and give it the majority. CompactHashCheck names the minority, but the alarm
     /// does not say which check raised it. Current releases of 3.4 and 3.5 name no member.
-    public Remedy forCorruption() {
+    ///
+    /// @param last the last comparison of the members, which may have shown that no majority agrees
+    public Remedy forCorruption(Optional<DataComparison> last) {
+        if (last.isPresent() && !last.get().majority() && !last.get().inDoubt(view).isEmpty()) {
+            return withoutMajority();
+        }
         Remedy etcdctl = Subcommand.ETCDCTL.on(spec.name()).with("--");
         Remedy start =
                 view.voters().stream().allMatch(voter -> voter.answered().isPresent())
@@ -195,6 +201,35 @@ public record OutageAdvice(ClusterSpec spec, ClusterView view) {
                 .then(replace)
                 .then(etcdctl.with("alarm", "disarm").comment("once all hashes are equal"))
                 .or(restore);
+    }
+
+    /// Returns the step for a member whose data differs from the majority's.
+    Remedy replaceMember(String member) {
+        if (!spec.can(Capability.CHANGE_MEMBERS)) {
+            return command(Subcommand.DR_RUNBOOK).comment("shows how to replace " + member);
+        }
+        return command(Subcommand.MEMBER_REPLACE).with(member);
+    }
+
+    /// Returns the steps for members that disagree without a majority. Nothing shows which of them
+    /// is right, so the steps name none. The backups were compared when they were taken.
+    public Remedy withoutMajority() {
+        String file = spec.name() + "-kept.db";
+        Remedy save =
+                Subcommand.ETCDCTL
+                        .on(spec.name())
+                        .with("--", "--endpoints", "URL", "snapshot", "save", file)
+                        .comment("if you know that the member at URL has the right data");
+        Remedy keep =
+                spec.can(Capability.REPLACE_DATA)
+                        ? command(Subcommand.RESTORE_RUN)
+                                .with("--from-file", file, "--in-place")
+                                .comment("gives that data to all members")
+                        : command(Subcommand.DR_RUNBOOK).comment("shows how to restore that file");
+        return command(Subcommand.BACKUP_STATUS)
+                .comment("shows what the backups can restore")
+                .then(RestoreSuggestion.afterLoss(spec, "--latest"))
+                .or(save.then(keep));
     }
 
     /// Returns the command that keeps etcd from running on an adopted node, also after a reboot.

@@ -76,6 +76,10 @@ record PlanContext(
         return new OutageAdvice(spec, view);
     }
 
+    Remedy corruptionRemedy() {
+        return advice().forCorruption(history.evidence().comparison());
+    }
+
     QuorumGuard guard() {
         return new QuorumGuard(spec.name(), view);
     }
@@ -425,14 +429,19 @@ record PlanContext(
         return prefix + (Math.max(highest, history.namesUsed()) + 1);
     }
 
-    /// Selects the healthy voter with the highest applied index, other than `leader`.
+    /// Selects the healthy voter with the highest applied index, other than `leader`. A voter whose
+    /// data is in doubt is the last choice.
     Optional<MemberView> successorOf(MemberView leader) {
+        List<MemberView> inDoubt = history.evidence().inDoubt(view);
         return view.voters().stream()
                 .filter(MemberView::healthy)
                 .filter(seen -> !seen.member().id().equals(leader.member().id()))
                 .max(
-                        Comparator.comparingLong(seen ->
-                                seen.answered().map(status -> status.appliedIndex()).orElse(0L)));
+                        Comparator.comparing((MemberView seen) -> !inDoubt.contains(seen))
+                                .thenComparingLong(seen ->
+                                        seen.answered()
+                                                .map(status -> status.appliedIndex())
+                                                .orElse(0L)));
     }
 
     boolean leads(MemberView seen) {

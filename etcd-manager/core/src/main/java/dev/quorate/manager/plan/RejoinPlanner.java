@@ -27,7 +27,8 @@ import java.util.Set;
 /// Gives a node or a pod of an adopted cluster a new member, with the same name and the owner's
 /// unchanged settings:
 ///
-/// 1. Stop and block etcd, and remove the old member. [QuorumGuard] enforces this order.
+/// 1. Pass the [LeaderCheck], stop and block etcd, and remove the old member. [QuorumGuard] puts
+///    the stop before the removal.
 /// 2. Quarantine the data.
 /// 3. Add a learner.
 /// 4. Write a log header with the learner's ID, so that etcd ignores its bootstrap flags.
@@ -72,8 +73,10 @@ record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
             return clear(reason + mountWarning()).orElseGet(this::add);
         }
         var removal = new PlanStep.RemoveMember(old, member.get().member().label());
-        return context.yieldLeadership(member.get(), reason)
-                .orElseGet(() -> context.guard().check(removal, reason + mountWarning()));
+        Decision next =
+                context.yieldLeadership(member.get(), reason)
+                        .orElseGet(() -> context.guard().check(removal, reason + mountWarning()));
+        return new MembershipPlanner(context).removeForReplacement(member.get(), next, reason);
     }
 
     private NodeView node() {
@@ -186,7 +189,7 @@ record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
         if (startsExhausted()) {
             return learners.remove(learner, "it keeps exiting");
         }
-        return start();
+        return learners.checkLeader(learner).orElseGet(this::start);
     }
 
     private Decision writeHeader(MemberView learner) {
@@ -261,7 +264,9 @@ record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
         boolean compared =
                 context.operation().done().stream()
                         .anyMatch(step ->
-                                step instanceof PlanStep.CompareData done && done.id().equals(id));
+                                step instanceof PlanStep.CompareData done
+                                        && !done.comparesLeader()
+                                        && done.id().equals(id));
         Optional<MemberView> other =
                 context.view().voters().stream()
                         .filter(seen -> seen.healthy() && !seen.equals(voter))
@@ -279,7 +284,8 @@ record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
         Membership.Member reference = other.get().member();
         return context.guard()
                 .check(
-                        new PlanStep.CompareData(id, name, reference.id(), reference.label()),
+                        new PlanStep.CompareData(
+                                id, name, reference.id(), reference.label(), Optional.empty()),
                         "both must report the same HashKV; hashing pauses a member's clients");
     }
 }

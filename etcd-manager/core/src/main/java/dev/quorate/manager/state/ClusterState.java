@@ -1,5 +1,6 @@
 package dev.quorate.manager.state;
 
+import dev.quorate.manager.plan.model.DataComparison;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.value.Incarnation;
@@ -45,6 +46,11 @@ public interface ClusterState {
     Map<MemberId, MemberCondition> conditions() throws IOException;
 
     void writeConditions(Map<MemberId, MemberCondition> conditions) throws IOException;
+
+    /// Returns the last conclusive comparison of the members' data.
+    Optional<DataComparison> dataComparison() throws IOException;
+
+    void write(DataComparison comparison) throws IOException;
 
     /// Returns the daemon's last decision.
     Optional<ReconcileStatus> reconcileStatus() throws IOException;

@@ -69,7 +69,15 @@ class HistoryBuilderTest {
 
     private ClusterHistory history() {
         return new HistoryBuilder(JournalSummary.of(List.of()), Map.of(), new Incarnation("run-1"))
-                .with("op", new Intent.Repair(), AT, AT, written, Map.of(), Suspensions.NONE);
+                .with(
+                        "op",
+                        new Intent.Repair(),
+                        AT,
+                        AT,
+                        written,
+                        Map.of(),
+                        Suspensions.NONE,
+                        Optional.empty());
     }
 
     @Test

@@ -81,7 +81,7 @@ class AlarmDiagnosisTest {
                 List.of(alarmed(ofTwo, "CORRUPT", 2), alarmed(ofThree, "CORRUPT", 2, 3))) {
             var refusal = cluster.refusal();
             assertThat(refusal.code()).isEqualTo(ErrorCode.CORRUPT);
-            assertThat(refusal.problem()).contains("no member is replaced");
+            assertThat(refusal.problem()).contains("does not show which copy is correct");
             assertThat(refusal.remedy().text())
                     .isEqualTo(COMPARE_FIRST.formatted(cluster.spec().membersForNewCluster()));
         }
@@ -97,7 +97,8 @@ class AlarmDiagnosisTest {
                 List.of(List.of(noMember), List.of(noMember, "memberID:2 alarm:CORRUPT "))) {
             var refusal = healthy.host(1, at -> withErrors(at, errors)).refusal();
             assertThat(refusal.code()).isEqualTo(ErrorCode.CORRUPT);
-            assertThat(refusal.problem()).contains("rejects writes", "no member is replaced");
+            assertThat(refusal.problem())
+                    .contains("rejects writes", "does not show which copy is correct");
             assertThat(refusal.remedy().text())
                     .startsWith("quorate etcdctl -c c -- endpoint hashkv --cluster");
         }

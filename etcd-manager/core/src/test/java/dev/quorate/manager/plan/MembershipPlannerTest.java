@@ -164,7 +164,7 @@ class MembershipPlannerTest {
     void doesNotCopyDataFromMemberBeingReplaced() {
         var preview = Shape.of(HEALTHY, HEALTHY, HEALTHY).with(1).preview(replace(1), 3);
 
-        assertThat(steps(preview)).startsWith("MoveLeader", "AddLearner");
+        assertThat(steps(preview)).startsWith("MoveLeader", "CompareData", "AddLearner");
         assertThat(preview.end()).isInstanceOf(Converged.class);
     }
 
@@ -181,7 +181,7 @@ class MembershipPlannerTest {
     void transfersLeadershipBeforeRemovingLeader() {
         var preview = Shape.of(HEALTHY, HEALTHY, HEALTHY).preview(replace(1), 3);
 
-        assertThat(steps(preview)).startsWith("MoveLeader", "RemoveMember");
+        assertThat(steps(preview)).startsWith("MoveLeader", "CompareData", "RemoveMember");
     }
 
     @Test

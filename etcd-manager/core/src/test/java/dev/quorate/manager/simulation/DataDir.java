@@ -19,6 +19,7 @@ final class DataDir {
     private long revision;
     private Membership config;
     private boolean corrupt;
+    private Values values = Values.RIGHT;
 
     /// The files that a restore of an adopted cluster adds: its incarnation, and how far it has
     /// come.
@@ -28,6 +29,14 @@ final class DataDir {
 
     /// Whether etcd has written to the files.
     boolean used;
+
+    /// Whether a value differs from what was written, which only a hash shows.
+    enum Values {
+        RIGHT,
+        CHANGED,
+        /// Received with the snapshot of a leader that had a wrong value.
+        COPIED
+    }
 
     private DataDir(
             long memberId,
@@ -54,15 +63,26 @@ final class DataDir {
 
     /// Returns a copy, like a disk image.
     DataDir copy() {
-        return new DataDir(
-                memberId,
-                clusterId,
-                log,
-                BitSet.valueOf(writes.toLongArray()),
-                term,
-                committed,
-                revision,
-                config);
+        var copy =
+                new DataDir(
+                        memberId,
+                        clusterId,
+                        log,
+                        BitSet.valueOf(writes.toLongArray()),
+                        term,
+                        committed,
+                        revision,
+                        config);
+        copy.values = values;
+        return copy;
+    }
+
+    Values values() {
+        return values;
+    }
+
+    void changeValue() {
+        values = Values.CHANGED;
     }
 
     long memberId() {
@@ -169,6 +189,9 @@ final class DataDir {
 
     /// Replaces everything after the common prefix with the leader's entries.
     void follow(DataDir leader, int common) {
+        if (log.isEmpty() && leader.values != Values.RIGHT) {
+            values = Values.COPIED;
+        }
         truncate(common);
         for (var number = common + 1; number <= leader.size(); number++) {
             add(leader.entry(number));

@@ -1,5 +1,6 @@
 package dev.quorate.manager.simulation;
 
+import dev.quorate.manager.plan.model.DataComparison;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.value.MemberId;
@@ -139,6 +140,16 @@ class ForwardingClusterState implements ClusterState {
     @Override
     public void write(ReconcileStatus note) throws IOException {
         delegate.write(note);
+    }
+
+    @Override
+    public Optional<DataComparison> dataComparison() throws IOException {
+        return delegate.dataComparison();
+    }
+
+    @Override
+    public void write(DataComparison comparison) throws IOException {
+        delegate.write(comparison);
     }
 
     @Override

@@ -115,12 +115,27 @@ final class MembershipInvariants {
                 operations.announced(program, PlanStep.PromoteLearner.class, "a promotion");
                 changes++;
                 promoting(id.value(), truth, seen, operations.wanted(program));
+                checkCopy(id.value());
             }
             case MembershipChange.Downgrade _ ->
                     operations.announced(program, PlanStep.SetDowngrade.class, "a downgrade");
             case MembershipChange.MoveLeader _ ->
                     operations.announced(
                             program, PlanStep.MoveLeader.class, "a leadership transfer");
+        }
+    }
+
+    private void checkCopy(long learner) {
+        for (Machine machine : world.machines()) {
+            if (machine.data()
+                    .filter(data -> data.memberId() == learner)
+                    .filter(data -> data.values() == DataDir.Values.COPIED)
+                    .isPresent()) {
+                throw new Violation(
+                        "no-wrong-copy",
+                        "the learner on %s is promoted with a wrong leader's data"
+                                .formatted(machine.name()));
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.quorate.manager.simulation;
 
+import dev.quorate.manager.plan.model.DataComparison;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.value.Incarnation;
@@ -141,6 +142,16 @@ record ModelClusterState(World world, SimulatedProcess program, ModelStateDirect
                             note.code().isEmpty() ? "" : " " + note.code(),
                             note.text());
                 });
+    }
+
+    @Override
+    public Optional<DataComparison> dataComparison() {
+        return state.comparison();
+    }
+
+    @Override
+    public void write(DataComparison comparison) throws IOException {
+        write("comparison", () -> state.write(comparison));
     }
 
     @Override

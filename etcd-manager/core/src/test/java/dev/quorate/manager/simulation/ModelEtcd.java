@@ -227,7 +227,20 @@ final class ModelEtcd implements Etcd {
     @Override
     public MemberHash hash(Endpoint endpoint, long revision, Duration deadline)
             throws EtcdException {
-        throw new EtcdException(Kind.UNSUPPORTED, "hashes are not modeled");
+        program.enter();
+        var machine = world.machineAt(endpoint);
+        DataDir data =
+                answering(machine, deadline, true)
+                        .orElseThrow(() ->
+                                new EtcdException(Kind.UNREACHABLE, endpoint + " does not answer"))
+                        .data();
+        if (revision > data.revision()) {
+            throw new EtcdException(Kind.OUT_OF_RANGE, "required revision is a future revision");
+        }
+        long at = revision == 0 ? data.revision() : revision;
+        int hash = 2 * Long.hashCode(at) + (data.values() == DataDir.Values.RIGHT ? 0 : 1);
+        program.spend(answer(machine));
+        return new MemberHash(new MemberId(data.memberId()), at, -1, hash);
     }
 
     @Override

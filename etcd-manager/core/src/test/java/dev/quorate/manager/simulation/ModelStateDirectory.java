@@ -1,5 +1,6 @@
 package dev.quorate.manager.simulation;
 
+import dev.quorate.manager.plan.model.DataComparison;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.ManagedSpec;
@@ -33,6 +34,7 @@ final class ModelStateDirectory {
     private ClusterRecord record;
     private Map<MemberId, Long> indexes = Map.of();
     private Map<MemberId, MemberCondition> conditions = Map.of();
+    private Optional<DataComparison> comparison = Optional.empty();
     private Suspensions suspensions = Suspensions.NONE;
     private @Nullable ReconcileStatus status;
     private @Nullable Copy copy;
@@ -164,6 +166,7 @@ final class ModelStateDirectory {
     void loseObservations() {
         indexes = Map.of();
         conditions = Map.of();
+        comparison = Optional.empty();
     }
 
     Map<MemberId, Long> indexes() {
@@ -172,6 +175,14 @@ final class ModelStateDirectory {
 
     void writeIndexes(Map<MemberId, Long> next) {
         indexes = Map.copyOf(next);
+    }
+
+    Optional<DataComparison> comparison() {
+        return comparison;
+    }
+
+    void write(DataComparison next) {
+        comparison = Optional.of(next);
     }
 
     Map<MemberId, MemberCondition> conditions() {

@@ -91,6 +91,11 @@ final class RecoveryPhase {
         if (intact < voters.size() / 2 + 1) {
             return Optional.of("quorum lost");
         }
+        if (voters.stream()
+                .flatMap(voter -> holder(voter).flatMap(Machine::data).stream())
+                .anyMatch(data -> data.values() != DataDir.Values.RIGHT)) {
+            return Optional.of("wrong data");
+        }
         var usable = world.machines().stream().filter(this::usable).count();
         return usable < world.stateDirectory().spec().members()
                 ? Optional.of("no spare host")

@@ -11,7 +11,6 @@ import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.backup.TrustedHistory;
-import dev.quorate.app.cluster.DataComparison;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.recovery.RecoverySource.Point;
 import dev.quorate.app.rescue.SurvivorCopy;
@@ -368,8 +367,9 @@ record RecoverySourceSelector(
     /// intact.
     static RecoverySource checked(InPlaceCluster cluster, RecoverySource source, MemberId id)
             throws IOException {
-        return DataComparison.file(cluster.handle().state())
-                .readIfValid()
+        return cluster.handle()
+                .state()
+                .dataComparison()
                 .filter(last -> source.problem().isEmpty() && last.differing().contains(id))
                 .map(last ->
                         source.withProblem(

@@ -77,7 +77,7 @@ final class AvailabilityRules {
             Remedy remedy =
                     alarm.equals(Alarm.NOSPACE)
                             ? facts.advice().forFullDatabase()
-                            : facts.advice().forCorruption();
+                            : facts.advice().forCorruption(facts.history().comparison());
             conditions.add(
                     Condition.of(
                                     Reason.ALARM,

@@ -2,7 +2,6 @@ package dev.quorate.app.status.rules;
 
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
-import dev.quorate.app.cluster.DataComparison;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
@@ -17,7 +16,9 @@ import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.plan.model.DataComparison;
 import dev.quorate.manager.plan.model.RestoreSuggestion;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
@@ -51,37 +52,24 @@ final class IntegrityRules {
             return Optional.empty();
         }
         DataComparison last = facts.history().comparison().get();
-        List<String> members =
-                last.differing().stream()
-                        .flatMap(id -> facts.view().member(id).stream())
-                        .map(seen -> seen.member().label())
-                        .toList();
-        if (members.size() < (last.majority() ? 1 : 2)) {
+        List<MemberView> inDoubt = last.inDoubt(facts.view());
+        if (inDoubt.isEmpty()) {
             return Optional.empty();
         }
-        String message =
-                last.majority()
-                        ? "the data of %s differs from the other members (HashKV at revision %d)"
-                        : "the data of %s differs, and no majority agrees (HashKV at revision %d)";
+        String first = inDoubt.getFirst().member().label();
         Remedy remedy;
-        if (facts.spec().isStatefulSet() && last.majority()) {
-            remedy = new PodRemedies(facts).forDifferentData(members.getFirst());
+        if (!last.majority()) {
+            remedy = facts.advice().withoutMajority();
+        } else if (facts.spec().isStatefulSet()) {
+            remedy = new PodRemedies(facts).forDifferentData(first);
         } else if (facts.spec() instanceof AdoptedSpec adopted
-                && !new AdoptedRemedies(facts, adopted.access()).canReplace(members.getFirst())) {
+                && !new AdoptedRemedies(facts, adopted.access()).canReplace(first)) {
             remedy = Subcommand.DR_RUNBOOK.on(facts.name());
-        } else if (last.majority()) {
-            remedy = Subcommand.MEMBER_REPLACE.on(facts.name()).with(members.getFirst());
         } else {
-            remedy =
-                    Subcommand.ETCDCTL
-                            .on(facts.name())
-                            .with("--", "endpoint", "hashkv", "--cluster");
+            remedy = Subcommand.MEMBER_REPLACE.on(facts.name()).with(first);
         }
         return Optional.of(
-                Condition.of(
-                                Reason.DATA_MISMATCH,
-                                message.formatted(String.join(", ", members), last.revision()))
-                        .withRemedy(remedy));
+                Condition.of(Reason.DATA_MISMATCH, last.describe(facts.view())).withRemedy(remedy));
     }
 
     static Optional<Condition> splitBrain(ClusterFacts facts) {
@@ -164,7 +152,7 @@ final class IntegrityRules {
                             Condition.of(
                                             Reason.HISTORY_FORKED,
                                             "an operator has chosen another branch of the backups,"
-                                                + " so restores do not use the backups from here: "
+                                                    + " so restores do not use the backups from here: "
                                                     + others)
                                     .withRemedy(window.then(choose));
                     case MINORITY -> minorityServing(facts, others, window.then(choose));

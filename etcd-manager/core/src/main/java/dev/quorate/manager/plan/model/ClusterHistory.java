@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 /// @param incarnation identifies the create or restore that the running cluster descends from
 /// @param remediation the state that automatic repair depends on
 /// @param turn the member that an unfinished rollout stopped last
+/// @param evidence the comparisons of the members' data
 public record ClusterHistory(
         Optional<OpenOperation> open,
         List<Join> joins,
@@ -27,7 +28,8 @@ public record ClusterHistory(
         int namesUsed,
         Incarnation incarnation,
         RemediationState remediation,
-        Optional<RolloutTurn> turn) {
+        Optional<RolloutTurn> turn,
+        DataEvidence evidence) {
     public ClusterHistory {
         joins = List.copyOf(joins);
         appliedIndexes = Map.copyOf(appliedIndexes);
@@ -49,12 +51,25 @@ public record ClusterHistory(
             int namesUsed,
             Incarnation incarnation,
             RemediationState remediation) {
-        this(open, joins, appliedIndexes, namesUsed, incarnation, remediation, Optional.empty());
+        this(
+                open,
+                joins,
+                appliedIndexes,
+                namesUsed,
+                incarnation,
+                remediation,
+                Optional.empty(),
+                DataEvidence.NONE);
     }
 
     public ClusterHistory withTurn(Optional<RolloutTurn> other) {
         return new ClusterHistory(
-                open, joins, appliedIndexes, namesUsed, incarnation, remediation, other);
+                open, joins, appliedIndexes, namesUsed, incarnation, remediation, other, evidence);
+    }
+
+    public ClusterHistory with(DataEvidence other) {
+        return new ClusterHistory(
+                open, joins, appliedIndexes, namesUsed, incarnation, remediation, turn, other);
     }
 
     /// Returns a copy in which the daemon runs the open operation.
@@ -69,11 +84,12 @@ public record ClusterHistory(
 
     private ClusterHistory withOpen(Optional<OpenOperation> other) {
         return new ClusterHistory(
-                other, joins, appliedIndexes, namesUsed, incarnation, remediation, turn);
+                other, joins, appliedIndexes, namesUsed, incarnation, remediation, turn, evidence);
     }
 
     public ClusterHistory with(RemediationState other) {
-        return new ClusterHistory(open, joins, appliedIndexes, namesUsed, incarnation, other, turn);
+        return new ClusterHistory(
+                open, joins, appliedIndexes, namesUsed, incarnation, other, turn, evidence);
     }
 
     /// The operation being planned.

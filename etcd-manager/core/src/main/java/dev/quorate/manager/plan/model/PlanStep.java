@@ -77,10 +77,20 @@ public sealed interface PlanStep {
     @JsonTypeName("DisarmAlarm")
     record DisarmAlarm() implements DatabaseStep {}
 
-    /// Compares the HashKV of a new voter with that of another one.
+    /// Compares the HashKV of a new voter with that of another one, or the leader's with those of
+    /// all other voters.
+    ///
+    /// @param otherId [MemberId#NONE] for all other voters
+    /// @param term the Raft term of the leader; empty for a new voter
     @JsonTypeName("CompareData")
-    record CompareData(MemberId id, String member, MemberId otherId, String other)
-            implements DatabaseStep {}
+    record CompareData(
+            MemberId id, String member, MemberId otherId, String other, Optional<Long> term)
+            implements DatabaseStep {
+        public static CompareData ofLeader(MemberId id, String member, long term) {
+            return new CompareData(
+                    id, member, MemberId.NONE, "the other voters", Optional.of(term));
+        }
+    }
 
     /// Enables a downgrade, which makes etcd lower the cluster version.
     ///
@@ -148,6 +158,11 @@ public sealed interface PlanStep {
 
     /// One entry of `--initial-cluster`.
     record Peer(String member, String peerUrl) {}
+
+    /// Returns whether this step compares the leader's data with that of the other voters.
+    default boolean comparesLeader() {
+        return this instanceof CompareData comparison && comparison.otherId().equals(MemberId.NONE);
+    }
 
     /// Returns whether this step changes the member list.
     default boolean changesMembership() {

@@ -67,7 +67,7 @@ public record RejoinProgress(
         if (step instanceof PlanStep.StartMember start && isAt(start.host(), Stage.JOINING)) {
             return withStarts(learnerStarts + 1);
         }
-        return step instanceof PlanStep.CompareData ? NONE : this;
+        return step instanceof PlanStep.CompareData && !step.comparesLeader() ? NONE : this;
     }
 
     /// Returns the progress after a step that is known to have had no effect.

@@ -62,7 +62,9 @@ public record PlanPreview(List<Proceed> steps, Decision end) {
                     known = historyAfter(withDone(known, proceed.step()), seen, proceed.step());
                     known =
                             known.withTurn(
-                                    RolloutTurn.after(turn, proceed.step(), proceed.reason()));
+                                            RolloutTurn.after(
+                                                    turn, proceed.step(), proceed.reason()))
+                                    .with(history.evidence());
                     var version =
                             proceed.step() instanceof PlanStep.SetDowngrade
                                     ? target

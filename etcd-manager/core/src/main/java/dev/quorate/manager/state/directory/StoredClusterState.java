@@ -10,6 +10,7 @@ import dev.quorate.io.UserText;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.observe.data.DataCheck;
 import dev.quorate.manager.observe.data.DataDiagnosis;
+import dev.quorate.manager.plan.model.DataComparison;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.AdoptedAccess;
@@ -329,6 +330,31 @@ public final class StoredClusterState implements ClusterState, DataDiagnosis.Res
 
     private StateRecord<KnownMembers> knownMembersFile() {
         return record("members.json", KnownMembers.class);
+    }
+
+    @Override
+    public Optional<DataComparison> dataComparison() throws IOException {
+        Optional<DataComparison> last = comparisonFile().readIfValid();
+        if (last.isEmpty() || last.get().differing().isEmpty()) {
+            return last;
+        }
+        // The members of an adopted cluster may keep their IDs when a restore replaces their data.
+        ClusterRecord record = record();
+        boolean replaced =
+                record.state() == ClusterRecord.State.ACTIVE
+                        && record.inPlace()
+                                .filter(restore -> restore.at().isAfter(last.get().at()))
+                                .isPresent();
+        return replaced ? Optional.empty() : last;
+    }
+
+    @Override
+    public void write(DataComparison comparison) throws IOException {
+        comparisonFile().write(comparison);
+    }
+
+    private StateRecord<DataComparison> comparisonFile() {
+        return record("hashkv.json", DataComparison.class);
     }
 
     @Override

@@ -313,6 +313,7 @@ class PlannerInvariantsTest {
                     assertThat(serves(view.member(move.to()).orElseThrow())).as(what).isTrue();
             case PlanStep.RecordMemberId latch ->
                     assertThat(view.member(latch.id())).as(what).isPresent();
+            case PlanStep.CompareData _ -> assertThat(healthy).as(what).isGreaterThan(voters / 2);
             case PlanStep.DatabaseStep _ -> assertThat(healthy).as(what).isEqualTo(voters);
             case PlanStep.PrepareHostForRestore _,
                     PlanStep.InstallRestoredData _,
@@ -400,6 +401,15 @@ class PlannerInvariantsTest {
 
     private static ClusterHistory remember(
             ClusterHistory history, ClusterView view, PlanStep step) {
+        if (step.comparesLeader()) {
+            return new ClusterHistory(
+                    history.open().map(open -> open.withDone(List.of(step))),
+                    history.joins(),
+                    history.appliedIndexes(),
+                    history.namesUsed(),
+                    history.incarnation(),
+                    history.remediation());
+        }
         if (step instanceof AddLearner add) {
             var joins = new ArrayList<>(history.joins());
             joins.add(
@@ -432,11 +442,12 @@ class PlannerInvariantsTest {
             return new ClusterHistory(
                     Optional.of(
                             new OpenOperation(
-                                    open.id(),
-                                    open.intent(),
-                                    open.openedAt(),
-                                    open.lastEffectAt(),
-                                    starts)),
+                                            open.id(),
+                                            open.intent(),
+                                            open.openedAt(),
+                                            open.lastEffectAt(),
+                                            starts)
+                                    .withDone(open.done())),
                     history.joins(),
                     history.appliedIndexes(),
                     history.namesUsed(),

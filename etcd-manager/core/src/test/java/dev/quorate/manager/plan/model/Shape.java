@@ -213,8 +213,8 @@ public record Shape(List<Condition> members, int spares, EtcdVersion version) {
                 answer);
     }
 
-    /// Returns a history in which this operation was opened at [#NOW] and every learner is
-    /// expected.
+    /// Returns a history in which this operation was opened at [#NOW] and has compared the leader,
+    /// and every learner is expected.
     public ClusterHistory history(Intent intent) {
         var joins = new ArrayList<Join>();
         for (int i = 1; i <= members.size(); i++) {
@@ -228,12 +228,28 @@ public record Shape(List<Condition> members, int spares, EtcdVersion version) {
             }
         }
         return new ClusterHistory(
-                Optional.of(new OpenOperation("op-1", intent, NOW, NOW, Map.of())),
+                Optional.of(
+                        compared(new OpenOperation("op-1", intent, NOW, NOW, Map.of()), view())),
                 joins,
                 Map.of(),
                 members.size(),
                 new Incarnation("run-1"),
                 expiredGracePeriods());
+    }
+
+    /// Returns the operation after its comparison of the leader, which a defragmentation lacks.
+    private static OpenOperation compared(OpenOperation operation, ClusterView view) {
+        if (operation.intent() instanceof Intent.Defragment) {
+            return operation;
+        }
+        return operation.withDone(
+                view.leader().stream()
+                        .<PlanStep>map(leader ->
+                                PlanStep.CompareData.ofLeader(
+                                        leader.member().id(),
+                                        leader.member().label(),
+                                        view.membership().orElseThrow().raftTerm()))
+                        .toList());
     }
 
     /// Returns a state in which every unhealthy member has exceeded all grace periods.
