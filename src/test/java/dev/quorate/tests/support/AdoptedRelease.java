@@ -13,9 +13,10 @@ public final class AdoptedRelease {
     /// The release that Quorate has.
     public static final String QUORATE_VERSION = "3.6.18";
 
-    /// The quick tiers have no time to compile a second release.
+    /// The quick tiers have no time to compile a second release. The stored data of earlier Quorate
+    /// releases is from this one too.
     public static final String VERSION =
-            TestTier.current().isThorough() ? "3.6.14" : QUORATE_VERSION;
+            TestTier.current().isThorough() ? "3.6.16" : QUORATE_VERSION;
 
     /// Variables with which Quorate can neither download nor compile a release.
     public static final Map<String, String> OFFLINE =

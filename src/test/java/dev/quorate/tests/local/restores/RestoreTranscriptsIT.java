@@ -9,6 +9,7 @@ import dev.quorate.backup.store.DatedBytes;
 import dev.quorate.backup.store.ForwardingStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoredObject;
+import dev.quorate.tests.support.AdoptedRelease;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.hosts.Workstation;
@@ -77,7 +78,7 @@ class RestoreTranscriptsIT {
         assertThat(transcript).isEqualTo(Files.readString(file));
     }
 
-    private String transcript(String command, int exitCode) {
+    private String transcript(String command, int exitCode) throws IOException {
         requests.clear();
         InstantSource clock =
                 InstantSource.offset(InstantSource.system(), Duration.between(Instant.now(), NOW));
@@ -85,7 +86,11 @@ class RestoreTranscriptsIT {
                 new InProcessCli(
                         directory.resolve("state"),
                         clock,
-                        Map.of("QUORATE_IDENTITY", directory + "/identity"));
+                        Map.of(
+                                "QUORATE_IDENTITY",
+                                directory + "/identity",
+                                "QUORATE_ETCD_BIN",
+                                AdoptedRelease.binaries().directory().toString()));
         String[] arguments = command.replace("DIR", directory.toString()).split(" ");
         CommandRun run =
                 cli.execute(null, variables -> counting(Ports.system(variables, clock)), arguments)
