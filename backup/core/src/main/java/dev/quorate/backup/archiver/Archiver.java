@@ -148,6 +148,7 @@ public final class Archiver {
             try {
                 start(threads, uploader::run);
                 start(threads, sampler::run);
+                start(threads, sampler::runForStalls);
                 start(threads, sampler::runForSamples);
                 start(threads, sampler::runForUsers);
                 start(threads, this::fetchLeases);
@@ -507,6 +508,7 @@ public final class Archiver {
         try {
             var members = setup.sources().inOrder();
             if (!members.isEmpty()) {
+                sampler.know(members);
                 return members.stream()
                         .sorted(
                                 Comparator.comparing(

@@ -33,6 +33,8 @@ final class ClusterSampler {
     /// HashKV takes seconds on a large database.
     private static final Duration HASH_TIMEOUT = Duration.ofSeconds(60);
 
+    private static final Duration STALL_TIMEOUT = Duration.ofMillis(500);
+
     /// Two followers at the same revision are enough to detect that one is corrupt.
     private static final int SAMPLED_MEMBERS = 2;
 
@@ -45,6 +47,8 @@ final class ClusterSampler {
     private final ArchiverProgress progress;
     private final InstantSource clock;
     private final SettledClock settledClock;
+    private volatile List<Endpoint> members = List.of();
+    private volatile boolean polling;
 
     ClusterSampler(
             WatchClient changes,
@@ -69,6 +73,33 @@ final class ClusterSampler {
     /// Polls the revision until interrupted.
     void run() throws InterruptedException {
         repeat(Duration.ZERO, Duration.ZERO, this::pollRevision);
+    }
+
+    /// Sets the members that [#runForStalls] may ask.
+    void know(List<Endpoint> healthy) {
+        members = List.copyOf(healthy);
+    }
+
+    /// Reads the revision from another member while a poll is waiting, until interrupted. A member
+    /// applies nothing during a HashKV or a defragmentation. That takes seconds on a large
+    /// database, and the others keep committing changes whose times would be unknown.
+    void runForStalls() throws InterruptedException {
+        repeat(Duration.ZERO, Duration.ZERO, this::markTimeDuringStall);
+    }
+
+    private void markTimeDuringStall(Endpoint watched) throws InterruptedException {
+        // The leader is the last member, and the least likely to be hashed.
+        for (Endpoint other : members.reversed()) {
+            if (!polling || other.equals(watched)) {
+                continue;
+            }
+            try {
+                markTime(other, STALL_TIMEOUT);
+                return;
+            } catch (EtcdException unanswered) {
+                LOG.atDebug().setCause(unanswered).log("cannot poll another member");
+            }
+        }
     }
 
     /// Samples HashKV until interrupted. This needs its own thread, because it is slow on a large
@@ -139,6 +170,7 @@ final class ClusterSampler {
         var at = clock.instant();
         var settledAt = settledClock.instant();
         long revision;
+        polling = true;
         try {
             revision = changes.revision(endpoint, settings.timeout()).revision();
         } catch (EtcdException failed) {
@@ -147,6 +179,8 @@ final class ClusterSampler {
                 progress.pollRefused(String.valueOf(failed.getMessage()));
             }
             throw failed;
+        } finally {
+            polling = false;
         }
         if (revision >= known) {
             progress.polled(
@@ -160,8 +194,13 @@ final class ClusterSampler {
 
     /// Bounds the times of the first changes of a watch, which may come before the next poll.
     void markWatchStart(Endpoint endpoint) throws EtcdException, InterruptedException {
+        markTime(endpoint, settings.timeout());
+    }
+
+    private void markTime(Endpoint endpoint, Duration timeout)
+            throws EtcdException, InterruptedException {
         var settledAt = settledClock.instant();
-        long revision = changes.revision(endpoint, settings.timeout()).revision();
+        long revision = changes.revision(endpoint, timeout).revision();
         progress.changeTimes.add(
                 new RevisionTimestamps.Observation(settledAt, revision, clock.instant()));
     }

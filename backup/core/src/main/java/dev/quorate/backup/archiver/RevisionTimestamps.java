@@ -16,6 +16,9 @@ final class RevisionTimestamps {
     record Observation(Instant at, long revision, Instant seenAt) {}
 
     synchronized void add(Observation observation) {
+        if (!observations.isEmpty() && wasOvertaken(observation, observations.getLast())) {
+            return;
+        }
         Instant seenAt = observation.seenAt();
         while (!observations.isEmpty()
                 && observations.getLast().revision() >= observation.revision()) {
@@ -29,6 +32,11 @@ final class RevisionTimestamps {
         if (observations.size() > OBSERVATIONS_MAX) {
             observations.removeFirst();
         }
+    }
+
+    /// Returns whether a later read began and ended while this one was waiting for its member.
+    private static boolean wasOvertaken(Observation read, Observation last) {
+        return read.at().isBefore(last.at()) && !read.seenAt().isBefore(last.at());
     }
 
     /// Returns the earliest possible commit time of a revision. Revisions must be queried in

@@ -29,6 +29,8 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 
 class ClusterSamplerTest {
@@ -146,6 +148,61 @@ class ClusterSamplerTest {
             thread.interrupt();
             thread.join();
         }
+    }
+
+    @Test
+    @Timeout(60)
+    void timesChangesByAnotherMemberWhileTheWatchedOneIsBlocked(@TempDir Path spool)
+            throws Exception {
+        var blocked = new CountDownLatch(1);
+        var revision = new AtomicLong(5);
+        var changes =
+                (WatchClient)
+                        Proxy.newProxyInstance(
+                                WatchClient.class.getClassLoader(),
+                                new Class<?>[] {WatchClient.class},
+                                (_, _, arguments) -> {
+                                    if (arguments[0].equals(FOLLOWER)) {
+                                        blocked.await();
+                                        return new StoreRevision(7, 5);
+                                    }
+                                    return new StoreRevision(7, revision.incrementAndGet());
+                                });
+        var progress = new ArchiverProgress(new Spool(new StoredClusterState(spool), "store"));
+        progress.connected(FOLLOWER);
+        var clock = Clock.of(InstantSource.system());
+        var sampler =
+                new ClusterSampler(
+                        changes,
+                        ETCD,
+                        List::of,
+                        new AuthChangeSnapshots(_ -> {}, () -> AuthState.UNKNOWN, _ -> {}, clock),
+                        () -> {},
+                        TestArchiveSettings.withPolling(
+                                ArchiveSettings.DEFAULT, Duration.ofMillis(1), Duration.ofDays(1)),
+                        progress,
+                        clock);
+        sampler.know(List.of(FOLLOWER, OTHER, LEADER));
+        var poll = Executors.newVirtualThreadPerTaskExecutor();
+        Future<?> stalled =
+                poll.submit(() -> {
+                    sampler.pollRevision(FOLLOWER);
+                    return null;
+                });
+        var thread = begin(sampler::runForStalls);
+        try (poll) {
+            Deadline.after(Duration.ofSeconds(30)).await(() -> revision.get() > 20);
+            blocked.countDown();
+            stalled.get();
+        } finally {
+            thread.interrupt();
+            thread.join();
+        }
+
+        // The answer of the blocked member has not replaced the bounds.
+        assertThat(progress.changeTimes.before(10).orElseThrow())
+                .isBefore(progress.changeTimes.seenAt(10).orElseThrow())
+                .isBefore(progress.changeTimes.before(15).orElseThrow());
     }
 
     @Test
