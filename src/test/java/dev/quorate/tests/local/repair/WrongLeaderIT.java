@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 
 /// Changes a value on the disk of a real leader, and follows the repairs.
+@SuppressWarnings("NullAway.Init") // Each test sets the fields with its own cluster.
 class WrongLeaderIT {
     private static final String VALUE = "one-hundred-dollars";
 
@@ -51,13 +52,22 @@ class WrongLeaderIT {
     }
 
     @Test
+    void documentedRepairEndsTheAlarm() throws Exception {
+        write(quorate.create("prod", 3, "3.6.18"));
+        corruptLeaderAndAwaitAlarm();
+
+        run("member replace %s --yes".formatted(name(leader))).expect(0);
+        quorate.succeed("etcdctl", "-c", "prod", "--", "alarm", "disarm");
+
+        assertAllMembersAreRight();
+        cluster.etcdctl(cluster.endpoints().getFirst(), "put", "/after", "accepted");
+    }
+
+    @Test
     void daemonCopiesNeitherOfTwoVotersAndTheOperatorKeepsOne() throws Exception {
         var fixture = DaemonTestCluster.create(quorate, "prod");
         write(fixture.cluster());
-        corruptLeader();
-        // The leader compares the hashes of a compaction within a minute.
-        compact();
-        await("etcd's alarm", () -> run("cluster status").out().contains("CORRUPT"));
+        corruptLeaderAndAwaitAlarm();
         JsonNode lost = followers.getLast();
         cluster.wipe(lost.path("host").asString());
 
@@ -110,6 +120,13 @@ class WrongLeaderIT {
 
     private void corruptLeader() throws Exception {
         Databases.corrupt(cluster.dataDirectory(leader.path("host").asString()), VALUE);
+    }
+
+    private void corruptLeaderAndAwaitAlarm() throws Exception {
+        corruptLeader();
+        // The leader compares the hashes of a compaction within a minute.
+        compact();
+        await("etcd's alarm", () -> run("cluster status").out().contains("CORRUPT"));
     }
 
     private void assertAllMembersAreRight() throws Exception {

@@ -48,6 +48,16 @@ public record LeaderComparer(Etcd etcd, ClusterState state, InstantSource clock)
                         .filter(voter -> voter.answered().isPresent())
                         .sorted(Comparator.comparing(voter -> voter.member().id().equals(leader)))
                         .toList();
+        Optional<DataComparison> earlier = state.dataComparison();
+        if (voters.size() < 2 || !voters.getLast().member().id().equals(leader)) {
+            var silent =
+                    new Problem("the leader or all other voters do not respond to this machine");
+            return new DataEvidence(
+                    earlier,
+                    Optional.of(
+                            new DataEvidence.Attempt(
+                                    leader, clock.instant(), Optional.of(silent))));
+        }
         VoterHashes read = VoterHashes.read(etcd, voters);
         for (int attempt = 1;
                 attempt < VoterHashes.ATTEMPTS && mayImprove(read, leader);
@@ -57,7 +67,6 @@ public record LeaderComparer(Etcd etcd, ClusterState state, InstantSource clock)
         Instant now = clock.instant();
         Optional<Problem> obstacle =
                 decides(read, leader) ? Optional.empty() : Optional.of(read.obstacle());
-        Optional<DataComparison> earlier = state.dataComparison();
         List<MemberId> inDoubt =
                 earlier.stream()
                         .flatMap(last -> last.inDoubt(seen).stream())

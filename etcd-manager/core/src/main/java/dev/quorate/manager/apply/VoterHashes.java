@@ -7,6 +7,7 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Probes;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Duration;
@@ -34,8 +35,7 @@ record VoterHashes(long revision, List<Hash> hashes, List<EtcdException> failure
             return value.hash() == other.value.hash();
         }
 
-        /// Returns whether the data is certain to differ. Versions differ in how they hash
-        /// deletions at the compact revision.
+        /// Returns whether the data is certain to differ.
         boolean contradicts(Hash other) {
             if (equalTo(other)) {
                 return false;
@@ -43,8 +43,13 @@ record VoterHashes(long revision, List<Hash> hashes, List<EtcdException> failure
             if (value.revision() != other.value.revision()) {
                 return true;
             }
-            return value.compactRevision() == other.value.compactRevision()
-                    && version.equals(other.version);
+            return value.compactRevision() == other.value.compactRevision() && hashesLike(other);
+        }
+
+        boolean hashesLike(Hash other) {
+            Optional<EtcdVersion> own = EtcdVersion.reported(version);
+            Optional<EtcdVersion> others = EtcdVersion.reported(other.version);
+            return own.isPresent() && others.filter(own.get()::hashesLike).isPresent();
         }
     }
 
@@ -120,7 +125,7 @@ record VoterHashes(long revision, List<Hash> hashes, List<EtcdException> failure
         if (!failures.isEmpty()) {
             return new Problem(String.valueOf(failures.getFirst().getMessage()));
         }
-        if (hashes.stream().map(Hash::version).distinct().count() > 1) {
+        if (!hashes.stream().allMatch(hash -> hash.hashesLike(hashes.getFirst()))) {
             return new Problem("the hashes differ, but so do the etcd versions");
         }
         return new Problem("a compaction keeps the hashes from being compared");

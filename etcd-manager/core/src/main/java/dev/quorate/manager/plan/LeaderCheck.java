@@ -53,12 +53,8 @@ record LeaderCheck(PlanContext context) {
         if (compared(leader) || (refusal.isPresent() && repeatIsNotDue(leader))) {
             return refusal;
         }
-        List<MemberView> responding = responding();
-        if (!responding.contains(leader)) {
-            return uncompared(leader, new Problem("it does not respond to this machine"));
-        }
-        if (responding.size() == 1) {
-            return uncompared(leader, new Problem("no other voter responds"));
+        if (context.view().voters().size() == 1) {
+            return refusal.or(() -> uncompared(leader, new Problem("it is the only voter")));
         }
         // The daemon's monitoring only opens the run that compares. It keeps the step that it is
         // after, to which its backoff and the fence apply.

@@ -150,7 +150,7 @@ record MembershipPlanner(PlanContext context) {
     }
 
     /// Lets the [LeaderCheck] come between the transfer of leadership and the removal, so that its
-    /// refusal leaves the cluster as it is.
+    /// refusal leaves the members as they are.
     ///
     /// @param next the next decision toward the removal
     Decision removeForReplacement(MemberView target, Decision next, String reason) {

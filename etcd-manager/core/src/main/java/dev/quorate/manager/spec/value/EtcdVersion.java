@@ -313,6 +313,12 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
         return isLine(5) ? patch >= 16 : isAtLeast(3, 6, 0);
     }
 
+    /// Returns true if different HashKV values of the two versions prove different data.
+    public boolean hashesLike(EtcdVersion other) {
+        return sameLineAs(other)
+                && keepsTombstoneAtCompactRevision() == other.keepsTombstoneAtCompactRevision();
+    }
+
     /// Returns true if the database records its storage version.
     public boolean recordsStorageVersion() {
         return isAtLeast(3, 6, 0);
