@@ -34,6 +34,10 @@ public record Backup(
             "HashKV did not match the cluster's members; only a successful verification with"
                     + " --level hashkv clears this";
 
+    private static final String UNKNOWN_MISMATCH =
+            "an unusable verification record may report a HashKV mismatch; only a successful"
+                    + " verification with --level hashkv clears this";
+
     public Backup {
         verifications =
                 verifications.stream()
@@ -165,9 +169,13 @@ public record Backup(
 
     /// Returns the known problem with this backup, if any.
     public Optional<Problem> problem() {
-        return lastVerification()
-                .flatMap(VerificationRecord::problem)
-                .or(() -> hashMismatch().map(_ -> new Problem(HASH_MISMATCH)));
+        return lastVerification().flatMap(VerificationRecord::problem).or(this::mismatchProblem);
+    }
+
+    /// Describes the [#hashMismatch].
+    public Optional<Problem> mismatchProblem() {
+        return hashMismatch()
+                .map(samples -> new Problem(samples.known() ? HASH_MISMATCH : UNKNOWN_MISMATCH));
     }
 
     /// Returns the evidence for the current level. `checksum` and `structure` have none.
@@ -176,7 +184,8 @@ public record Backup(
         return verifications.stream()
                 .filter(lastVerification -> lastVerification.level() == level)
                 .reduce((_, later) -> later)
-                .flatMap(VerificationRecord::evidence);
+                .flatMap(VerificationRecord::evidence)
+                .filter(VerificationEvidence::known);
     }
 
     /// Returns when the backup was last verified at the given level or higher.

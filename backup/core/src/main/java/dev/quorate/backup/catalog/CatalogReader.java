@@ -335,7 +335,8 @@ public final class CatalogReader {
     }
 
     /// Takes a damaged or unread record whose name reports corruption at its word. As with a hold,
-    /// only a valid signature of another key shows that it is not the cluster's.
+    /// only a valid signature of another key shows that it is not the cluster's. It may have
+    /// reported a HashKV mismatch, which a weaker verification cannot clear.
     private Optional<VerificationRecord> assumedCorruption(StoredObject listed, Manifest manifest)
             throws IOException {
         Optional<Instant> at = VerificationRecordNames.timeOfCorruption(listed);
@@ -351,6 +352,7 @@ public final class CatalogReader {
                         manifest.stored(),
                         VerificationLevel.CORRUPT,
                         Optional.of(problem),
+                        Optional.of(VerificationEvidence.Sampled.unknown(manifest, at.get())),
                         "",
                         at.get()));
     }

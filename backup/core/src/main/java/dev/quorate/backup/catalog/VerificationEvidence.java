@@ -12,6 +12,11 @@ import java.util.List;
 /// between them.
 @JsonTypeInfo(use = JsonTypeInfo.Id.DEDUCTION)
 public sealed interface VerificationEvidence {
+    /// Returns false for [Sampled#unknown].
+    default boolean known() {
+        return !(this instanceof Sampled sampled && sampled.members().isEmpty());
+    }
+
     /// Describes the HashKV samples that the backup was compared with.
     ///
     /// @param members the members that all matched the backup, or all differed from it
@@ -21,6 +26,11 @@ public sealed interface VerificationEvidence {
             implements VerificationEvidence {
         public Sampled {
             members = List.copyOf(members);
+        }
+
+        /// Stands for the samples of a record that cannot be read.
+        static Sampled unknown(Manifest manifest, Instant at) {
+            return new Sampled(List.of(), manifest.revision(), -1, at);
         }
     }
 

@@ -272,7 +272,7 @@ public final class BackupVerifier {
             return new Verdict(
                     backup,
                     VerificationLevel.CORRUPT,
-                    Optional.of(new Problem(Backup.HASH_MISMATCH + why)),
+                    Optional.of(new Problem(backup.mismatchProblem().orElseThrow().text() + why)),
                     Optional.empty());
         }
         return new Verdict(backup, level, found.problem(), found.note());

@@ -296,7 +296,7 @@ class PlantedRecordsTest {
     }
 
     @Test
-    void damagedRecordOfCorruptionCountsUntilALaterVerification() throws Exception {
+    void damagedRecordOfCorruptionCountsUntilTheHashIsVerified() throws Exception {
         stored.backups.record(verification(VerificationLevel.CORRUPT, 5), UNTRUSTED_KEY);
         assertThat(level(newest)).isEqualTo(VerificationLevel.STRUCTURE);
         VerificationRecord corrupt = verification(VerificationLevel.CORRUPT, 10);
@@ -306,6 +306,9 @@ class PlantedRecordsTest {
 
         assertThat(stored.selected()).contains(good.id());
         stored.backups.record(verification(VerificationLevel.STRUCTURE, 20), stored.key);
+        assertThat(stored.selected()).contains(good.id());
+        assertThat(stored.find(newest).problem().orElseThrow().text()).contains("may report");
+        stored.backups.record(verification(VerificationLevel.HASHKV, 30), stored.key);
         assertThat(stored.selected()).contains(newest.id());
     }
 
