@@ -169,6 +169,12 @@ public sealed interface Resolution {
                                 .comment(describe(lineage, revision));
                 choices = choices.isEmpty() ? choice : choices.or(choice);
             }
+            if (catalog.lineageEnds().getFirst().last() < revision) {
+                return choices.or(
+                        Subcommand.BACKUP_NOW
+                                .on(catalog.backups().cluster())
+                                .comment("if you mean the present history"));
+            }
             return choices;
         }
 

@@ -288,6 +288,9 @@ public record RestorePointResolver(
         }
         Optional<SharedRevision.Doubt> doubt =
                 target.lineage().isEmpty() ? doubtAbout(revision) : Optional.empty();
+        if (doubt.isEmpty() && target.lineage().isEmpty()) {
+            doubt = live.flatMap(new SharedRevision(catalog, revision)::doubt);
+        }
         if (doubt.isPresent()) {
             return ambiguous(revision, doubt.get());
         }

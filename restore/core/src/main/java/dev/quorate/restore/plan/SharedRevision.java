@@ -4,6 +4,7 @@ import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
+import dev.quorate.backup.history.LiveRevision;
 import dev.quorate.backup.log.RecoveryWindow;
 
 import java.io.IOException;
@@ -42,6 +43,29 @@ public record SharedRevision(RestorableCatalog catalog, long revision) {
                         gap -> gap.lineage().equals(lineage) && gap.revisions().contains(revision));
     }
 
+    /// Returns a doubt if the running cluster has passed the revision in its present lineage, and
+    /// the backups have it only in earlier ones.
+    Optional<Doubt> doubt(LiveRevision live) {
+        List<LineageId> lineages = lineages();
+        if (lineages.isEmpty() || live.revision() < revision) {
+            return Optional.empty();
+        }
+        RestorableCatalog.LineageEnd present = catalog.lineageEnds().getFirst();
+        if (present.lineage().imported() || present.last() >= revision) {
+            return Optional.empty();
+        }
+        String problem =
+                "revision %d is in the running cluster, whose backups end at revision %d, and in an earlier history: %s"
+                        .formatted(revision, present.last(), names(lineages));
+        return Optional.of(new Doubt(lineages, problem));
+    }
+
+    private String names(List<LineageId> lineages) {
+        return lineages.stream()
+                .map(lineage -> lineage + "@" + revision)
+                .collect(Collectors.joining(", "));
+    }
+
     Optional<Doubt> doubt(DigestSearch digests) throws IOException {
         List<LineageId> lineages = lineages();
         if (lineages.stream().map(this::writtenIn).distinct().count() <= 1) {
@@ -59,9 +83,7 @@ public record SharedRevision(RestorableCatalog catalog, long revision) {
                                 agreement == Agreement.DIFFERENT
                                         ? "with different data"
                                         : "and its data in them cannot be compared",
-                                lineages.stream()
-                                        .map(lineage -> lineage + "@" + revision)
-                                        .collect(Collectors.joining(", ")));
+                                names(lineages));
         return Optional.of(new Doubt(lineages, problem));
     }
 

@@ -506,6 +506,23 @@ class TargetResolutionTest {
     }
 
     @Test
+    void refusesARevisionThatTheClusterHasPassedAgainSinceItsLastBackup() throws Exception {
+        shelf.archived();
+        shelf.base(shelf.manifest(OTHER, 20, -1, TestRepository.received(70)));
+        var target = new RestoreTarget.Revision(45);
+        Instant now = TestRepository.received(80);
+
+        var passed = shelf.resolver(Optional.of(new LiveRevision(45, true, now))).resolve(target);
+        var behind = shelf.resolver(Optional.of(new LiveRevision(44, true, now))).resolve(target);
+
+        var refusal = ((Resolution.Unreachable) passed).exception();
+        assertThat(refusal.code()).isEqualTo(ErrorCode.REVISION_AMBIGUOUS);
+        assertThat(refusal.remedy().text())
+                .contains("--to-revision " + TestRepository.LINEAGE + "@45", "backup now");
+        assertThat(behind).isInstanceOf(Resolution.Chosen.class);
+    }
+
+    @Test
     void acceptsARevisionThatARestoredLineageHasInherited() throws Exception {
         shelf.archived();
         var origin = new LineageOrigin("dev", TestRepository.LINEAGE, 55);

@@ -47,7 +47,12 @@ class TargetSimulationTest {
                 "fewerKeys = Optional.empty();",
                 1,
                 "keys"),
-        OLDER_USERS_NOT_REPORTED("UserEvidence", "if (seenAfter) {", "if (true) {", 1, "users");
+        OLDER_USERS_NOT_REPORTED(
+                "UserEvidence",
+                "if (unchangedUntil(endOfTarget(), sightings)) {",
+                "if (true) {",
+                1,
+                "users");
 
         final String file;
         final String right;
