@@ -176,6 +176,11 @@ class NamedBackupScenariosTest {
                         .contains("in the secondary store");
             }
 
+            Files.createDirectory(secondary);
+            assertThat(story.run("backup hold " + imported).expect(3).err())
+                    .containsIgnoringWhitespaces("the disk is not mounted");
+            Files.delete(secondary);
+
             Files.move(unmounted, secondary);
             assertThat(story.run(prune).json().path("removed").toString()).doesNotContain(imported);
             Files.move(story.deployment.store(), unmounted);

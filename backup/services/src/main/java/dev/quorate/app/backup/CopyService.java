@@ -14,13 +14,16 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.EncryptionGate;
 import dev.quorate.backup.repository.SnapshotUploader;
 import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.spec.value.StoreAddressParser;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -96,8 +99,25 @@ public final class CopyService {
             throws IOException, InterruptedException {
         var _ = scope.requireTrust();
         Stores.createDirectory(to);
+        Instant begun = clock.instant();
         try (var _ = progress.resumable()) {
-            return copy(to, new HashMap<>(), CopyMemory.none(), () -> {}, progress);
+            Copied copied = copy(to, new HashMap<>(), CopyMemory.none(), () -> {}, progress);
+            if (copied.problems().isEmpty()) {
+                recordIfSecondary(to, begun);
+            }
+            return copied;
+        }
+    }
+
+    /// Without this record, the empty mount point of its disk would pass for a new store.
+    private void recordIfSecondary(StoreAddress to, Instant begun) throws IOException {
+        Optional<StoreAddress> secondary = scope.secondary().filter(spec -> isSameStore(spec, to));
+        if (secondary.isEmpty() || !scope.isConfiguredStore()) {
+            return;
+        }
+        StoredClusterState state = scope.cluster().orElseThrow().state();
+        if (state.writable()) {
+            SecondaryStatus.read(state, secondary.get()).copied(begun, "").write(state);
         }
     }
 
