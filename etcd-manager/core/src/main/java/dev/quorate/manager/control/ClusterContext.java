@@ -146,6 +146,10 @@ public abstract sealed class ClusterContext permits ManagedContext, AdoptedConte
             return preview;
         }
         DataEvidence found = leaderComparer().compare(leader.get().member().id(), view);
+        // Status and the next command must name the same members as this plan.
+        if (found.comparison().isPresent() && state.writable()) {
+            state.write(found.comparison().get());
+        }
         return PlanPreview.of(spec, view, history.with(found), now);
     }
 

@@ -256,6 +256,10 @@ record AdoptedPlanner(PlanContext context, AdoptedAccess access) {
         if (member.isUnstartedLearner()) {
             return context.guard().check(step, reason);
         }
+        Optional<Decision> needed = new LeaderCheck(context).neededForMajority(member);
+        if (needed.isPresent()) {
+            return needed.get();
+        }
         Optional<HostView> host = member.host().filter(HostView::reachable);
         if (host.isPresent()) {
             // The volume of a dead node cannot be read, and a removal leaves it as it is.

@@ -68,19 +68,23 @@ record LeaderCheck(PlanContext context) {
                                 reason + "; a new member copies the leader's data"));
     }
 
-    private Optional<Decision> neededForMajority(MemberView leaving) {
+    /// Refuses to remove a healthy voter if the wrong data would then have half of the votes.
+    Optional<Decision> neededForMajority(MemberView leaving) {
         List<MemberView> inDoubt = evidence().inDoubt(context.view());
+        if (!leaving.healthy() || inDoubt.contains(leaving)) {
+            return Optional.empty();
+        }
         List<MemberView> staying =
                 responding().stream().filter(voter -> !voter.equals(leaving)).toList();
         List<MemberView> differing = staying.stream().filter(inDoubt::contains).toList();
-        if (!leaving.healthy() || differing.isEmpty() || staying.size() > 2 * differing.size()) {
+        if (differing.isEmpty() || staying.size() > 2 * differing.size()) {
             return Optional.empty();
         }
         String wrong = differing.getFirst().member().label();
         return Optional.of(
                 new Refuse(
                         ErrorCode.LEADER_IN_DOUBT,
-                        "cannot replace %s, because no majority would agree without it: %s"
+                        "cannot remove %s, because no majority would agree without it: %s"
                                 .formatted(leaving.member().label(), mismatch()),
                         context.advice().replaceMember(wrong)));
     }

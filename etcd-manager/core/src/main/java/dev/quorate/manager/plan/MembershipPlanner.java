@@ -118,6 +118,18 @@ record MembershipPlanner(PlanContext context) {
                 return lost;
             }
         }
+        // A lost voter goes first, or the cluster would tolerate no failure in between.
+        if (seen.get().healthy() && context.view().voters().size() > 3) {
+            Optional<Decision> lost = replaceLost();
+            if (lost.isPresent()) {
+                Optional<Decision> first =
+                        context.yieldLeadership(seen.get(), "the member is being replaced")
+                                .or(() -> lost.filter(Decision.Proceed.class::isInstance));
+                if (first.isPresent()) {
+                    return first;
+                }
+            }
+        }
         return Optional.of(
                 replacing(
                         seen.get(),
@@ -197,9 +209,7 @@ record MembershipPlanner(PlanContext context) {
     }
 
     private Optional<Decision> remove(MemberId target) {
-        return context.view()
-                .member(target)
-                .map(seen -> removeVoter(seen, "requested by the operator"));
+        return context.view().member(target).map(seen -> shrink(seen, "requested by the operator"));
     }
 
     private Optional<Decision> resize(Optional<String> onto) {
@@ -208,17 +218,20 @@ record MembershipPlanner(PlanContext context) {
         if (voters.size() > wanted) {
             return voters.stream()
                     .min(removalOrder())
-                    .map(target -> removeVoter(target, context.voterCounts()));
+                    .map(target -> shrink(target, context.voterCounts()));
         }
         return grow(onto);
     }
 
     /// Orders voters for removal: members without a host in the spec first, then the least healthy,
-    /// then those in the zone with the most voters, then followers, then the last host in the spec.
+    /// then those whose data differs, then those in the zone with the most voters, then followers,
+    /// then the last host in the spec.
     private Comparator<MemberView> removalOrder() {
         var order = context.view().hosts();
+        var inDoubt = context.history().evidence().inDoubt(context.view());
         return Comparator.comparing((MemberView seen) -> seen.host().isPresent())
                 .thenComparing(seen -> seen.state(), Comparator.reverseOrder())
+                .thenComparing(seen -> !inDoubt.contains(seen))
                 .thenComparingLong(seen -> -context.votersIn(zoneOf(seen)))
                 .thenComparing(context::leads)
                 .thenComparing(
@@ -315,6 +328,13 @@ record MembershipPlanner(PlanContext context) {
                                 .on(context.spec().name())
                                 .comment("uses a new directory on this machine")
                         : context.spareRemedy());
+    }
+
+    /// Removes a voter that gets no replacement.
+    private Decision shrink(MemberView target, String reason) {
+        return new LeaderCheck(context)
+                .neededForMajority(target)
+                .orElseGet(() -> removeVoter(target, reason));
     }
 
     /// Removes a voter, transferring leadership first if necessary.

@@ -15,6 +15,11 @@ import java.util.Optional;
 public interface ClusterState {
     String name();
 
+    /// Returns whether this user may change the state.
+    default boolean writable() {
+        return true;
+    }
+
     ClusterRecord record() throws IOException;
 
     void write(ClusterRecord record) throws IOException;

@@ -146,8 +146,45 @@ class LeaderCheckTest {
     void keepsAVoterThatTheMajorityNeeds() {
         var refusal = (Refuse) afterComparison(THREE, replace(3), differing(true, 2));
 
-        assertThat(refusal.problem()).startsWith("cannot replace c-3");
+        assertThat(refusal.problem()).startsWith("cannot remove c-3");
         assertThat(refusal.remedy().text()).isEqualTo("quorate member replace c-2 -c c");
+    }
+
+    @Test
+    void scalingDownRemovesTheMembersThatDiffer() {
+        Shape five = Shape.of(HEALTHY, HEALTHY, HEALTHY, HEALTHY, HEALTHY);
+        ClusterHistory history = five.history(APPLY).with(differing(true, 1, 2));
+
+        var preview = PlanPreview.of(five.spec(3), five.view(), history, NOW);
+
+        assertThat(removed(preview)).containsExactly("c-2", "c-1");
+    }
+
+    @Test
+    void refusesARemovalThatLeavesNoMajority() {
+        ClusterHistory history = THREE.history(new Intent.Remove(id(3))).with(differing(true, 2));
+
+        assertThat(refusal(new Planner().decide(THREE.spec(2), THREE.view(), history, NOW)))
+                .isEqualTo(ErrorCode.LEADER_IN_DOUBT);
+    }
+
+    @Test
+    void removesALostVoterBeforeTheWrongLeader() {
+        ClusterHistory history = FIVE.history(replace(1)).with(differing(true, 1));
+
+        var preview = PlanPreview.of(FIVE.spec(5), FIVE.view(), history, NOW);
+
+        assertThat(removed(preview)).containsExactly("c-5", "c-1");
+        assertThat(preview.steps()).allMatch(next -> next.after().faultTolerance() > 0);
+        assertThat(preview.end()).isInstanceOf(Decision.Converged.class);
+    }
+
+    private static List<String> removed(PlanPreview preview) {
+        return preview.steps().stream()
+                .map(Decision.Proceed::step)
+                .filter(PlanStep.RemoveMember.class::isInstance)
+                .map(step -> ((PlanStep.RemoveMember) step).member())
+                .toList();
     }
 
     @Test

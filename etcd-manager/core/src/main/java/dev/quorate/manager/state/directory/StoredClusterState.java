@@ -191,6 +191,7 @@ public final class StoredClusterState implements ClusterState, DataDiagnosis.Res
 
     /// Returns whether this process may write here. It may not if the state directory belongs to a
     /// newer version or to another user, who could not read the new files.
+    @Override
     public boolean writable() {
         try {
             store.requireWritable();
