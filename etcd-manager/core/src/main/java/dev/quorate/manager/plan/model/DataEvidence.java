@@ -10,7 +10,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// What is known about whether the members have the same data.
+/// The comparisons that show whether the members have the same data.
 ///
 /// @param comparison the last conclusive comparison
 /// @param attempt the last attempt to compare a leader with the other voters
