@@ -64,7 +64,8 @@ record AlarmDiagnosis(PlanContext context, ManagedSpec spec) {
         if (members(raisedBy).isEmpty() && !raisedBy.contains(MemberId.NONE)) {
             return OF_REMOVED_MEMBER.formatted(CORRUPT);
         }
-        return "etcd rejects writes (CORRUPT alarm): the members' data differs, and the alarm does not show which copy is correct";
+        return "etcd rejects writes (CORRUPT alarm): the members' data differs, and the alarm does"
+                + " not show which copy is correct";
     }
 
     /// Explains a NOSPACE alarm. Replacing a member would not help, because the new database would

@@ -152,7 +152,7 @@ final class IntegrityRules {
                             Condition.of(
                                             Reason.HISTORY_FORKED,
                                             "an operator has chosen another branch of the backups,"
-                                                    + " so restores do not use the backups from here: "
+                                                + " so restores do not use the backups from here: "
                                                     + others)
                                     .withRemedy(window.then(choose));
                     case MINORITY -> minorityServing(facts, others, window.then(choose));
