@@ -84,7 +84,7 @@ class WrongLeaderIT {
         run("member replace %s --yes".formatted(name(lost))).expectRefusal(6, "no majority agrees");
 
         String file = quorate.stateRoot().resolve("prod-kept.db").toString();
-        String url = followers.getFirst().path("endpoint").asString();
+        String url = followers.getFirst().path("clientUrl").asString();
         quorate.succeed(
                 "etcdctl", "-c", "prod", "--", "--endpoints", url, "snapshot", "save", file);
         run("restore run --from-file %s --in-place --confirm prod".formatted(file)).expect(0);
