@@ -16,13 +16,13 @@ DIRECTORIES = {"reference/cli.md": "reference/cli", "adr/README.md": "adr"}
 
 
 def on_config(config):
-    """Builds the navigation from the headings and lists of the index."""
+    """Builds the navigation from the headings and lists of the index. A link to a section cannot be an entry."""
     config.nav = section = [{"Home": "README.md"}]
     for line in (DOCS / "README.md").read_text(encoding="utf-8").splitlines():
         if line.startswith("## "):
             section = []
             config.nav.append({line[3:]: section})
-        elif link := re.match(r"- \[(.+?)]\((.+?)\)", line):
+        elif link := re.match(r"- \[([^]]+)]\(([^#)]+)\)", line):
             section.append({link[1]: navigation_entry(link[2])})
 
 
