@@ -58,7 +58,7 @@ function start() {
   }
 }
 
-// Another tab may log in again, so each request reads the session anew.
+// Another tab may log in again, so the session is read for each request.
 document.addEventListener('htmx:configRequest', ({detail}) => {
   detail.headers[SESSION_HEADER] = localStorage.getItem(SESSION_KEY) ?? '';
 });
